@@ -131,7 +131,9 @@ public sealed class NodeFeaturesTests : IDisposable
     {
         await using var cluster = new TestCluster(1, "akkakv.remote.public-host = n1.invalid");
         await cluster[0].StartAsync();
-        var (node, enforced) = (cluster[0].Running, _node.Document with { Access = TestUsers.Policy(AccessMode.Enforced) });
+        var node = cluster[0].Running;
+        var ring = Rings.Of(node.Parts.Context.Self, new ReplicaId(2), new ReplicaId(3));
+        var enforced = ring with { Access = TestUsers.Policy(AccessMode.Enforced) };
 
         node.ActorSystem.ActorSelection(RingKeeperActor.Path).Tell(new RingDecided(RingCodec.Encode(enforced)));
 
