@@ -149,6 +149,7 @@ internal sealed class DataCenterSelector(ClientSettings settings, IReadOnlyList<
             ClientTelemetry.RecordDataCenterChange(target == _home.Name ? "failback" : "failover", target);
             MoveTo(target, now);
             if (target == _home.Name) _trail.ForgetEarlierDataCenters();
+            else ExplainStay(now);
             return;
         }
 
@@ -182,7 +183,9 @@ internal sealed class DataCenterSelector(ClientSettings settings, IReadOnlyList<
         var (failback, poll) = (FailbackTo(target), BestPollIn(target, now));
         if (failback.Advance(poll, now)) return true;
         _pausedFor = failback.IsPausing ? target : null;
-        if (failback.IsPausing) poll!.SendIfDue(_current!, _trail.EarlierDataCenters, isUrgent: true, UrgentPollMilliseconds, now);
+        if (poll is null || (!failback.IsPausing && !failback.NeedsNewerWatermark(poll, now))) return false;
+        var interval = failback.IsPausing ? UrgentPollMilliseconds : _pollInterval;
+        poll.SendIfDue(_current!, _trail.EarlierDataCenters, isUrgent: true, interval, now);
         return false;
     }
 

@@ -55,6 +55,13 @@ internal sealed class Failback(ClientSettings settings, Func<bool> hasWritesInFl
         return false;
     }
 
+    /// <summary>
+    /// True if only the age of the watermark delays the pause. A node queries each member at its own time, so the oldest report may never
+    /// be recent enough unless the client asks for new ones.
+    /// </summary>
+    public bool NeedsNewerWatermark(DataCenterPoll target, long now) =>
+        IsStable(now) && target.Obstacle.Length == 0 && WatermarkOf(target, now) is not null;
+
     /// <summary>Why the client has not moved, as a clause.</summary>
     /// <param name="name">The target's name.</param>
     /// <param name="target">See <see cref="Advance"/>.</param>

@@ -4,8 +4,8 @@ namespace AkkaKv.Node;
 
 /// <summary>Stores the range hints that <see cref="LostHints"/> calls for. Runs one step at a time.</summary>
 /// <remarks>
-/// A takeover waits until this node has received the hints that others hold for it. A local fallback node may have the only remaining copy
-/// of a write, and the Merkle trees of a node that is behind would differ almost everywhere.
+/// A takeover first waits for the hints that others hold for this node. A local fallback node may have the only remaining copy of a write,
+/// and a node that is behind has more to compare. The wait is limited, because a backlog can last long, and clients wait for the takeover.
 /// </remarks>
 /// <param name="lost">Knows the data centers that need range hints.</param>
 /// <param name="hints">The node's hints.</param>
@@ -18,15 +18,19 @@ internal sealed class HintTakeover(
     TimeProvider time)
 {
     private Takeover? _current;
+    private long? _dueSince;
 
     /// <summary>Begins a takeover if one is due. Returns true if <see cref="ContinueAsync"/> has work to do.</summary>
     public bool Prepare(Ring ring)
     {
         if (_current is not null) return true;
         var pending = ring.DataCenters.Select(name => lost.Check(name).Pending).OfType<PendingTakeover>().ToList();
-        if (pending.Count == 0 || isCatchingUp()) return false;
+        var now = Monotonic.Milliseconds(time);
+        _dueSince = pending.Count == 0 ? null : _dueSince ?? now;
+        if (pending.Count == 0 || (isCatchingUp() && now - _dueSince < lost.TakeoverAfter.TotalMilliseconds)) return false;
+        _dueSince = null;
         var ranges = pending.SelectMany(takeover => RangesOf(ring, takeover)).GroupBy(hint => hint.Target, hint => hint.Range);
-        _current = new Takeover(pending, Monotonic.Milliseconds(time), ranges.ToDictionary(group => group.Key, group => group.ToList()));
+        _current = new Takeover(pending, now, ranges.ToDictionary(group => group.Key, group => group.ToList()));
         return true;
     }
 

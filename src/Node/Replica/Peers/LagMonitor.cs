@@ -153,12 +153,11 @@ internal sealed class LagMonitor
         if (query.IsUrgent) QueryMembers(isUrgent: true);
         lock (_gate)
         {
-            // A local fallback node may hold the client's writes as hints, too.
-            var local = ReachableIn(_localDataCenter);
-            var sources = RemoteSourcesOf(query).Concat(local).ToList();
+            // Any member may hold some of the client's writes, as a fallback node or because a request was passed on to it.
+            var sources = RemoteSourcesOf(query).Union(_sources.Values.Where(IsReachable)).ToList();
             var blocker = sources.Find(source => source.MayHoldHints || source.UnsettledCrash is not null);
             long? lag = blocker is null && sources.Count > 0 ? Now - sources.Min(source => source.DeliveredThrough) : null;
-            var isServing = _sources.Count == 0 || local.Count >= _localQuorum;
+            var isServing = _sources.Count == 0 || ReachableIn(_localDataCenter).Count >= _localQuorum;
             return new DataCenterStatus(_localDataCenter, isServing, query.SentAt - lag)
             {
                 Replicas = _localReplicas,
@@ -199,7 +198,7 @@ internal sealed class LagMonitor
     private static bool HaveTakenOver(List<LagSource> witnesses, LagSource down) =>
         witnesses.Count > 0 && witnesses.TrueForAll(witness => witness.HasTakenOver(new MemberLoss(down.Id)));
 
-    /// <summary>The remote members that may hold a client's writes, except those whose hints the others have taken over.</summary>
+    /// <summary>The members of the remote data centers that a client has used, except those whose hints are taken over.</summary>
     private IEnumerable<LagSource> RemoteSourcesOf(DataCenterQuery query)
     {
         var used = _writeQuorums.Keys.Intersect(query.EarlierSources.Add(query.Source)).Where(name => name != _localDataCenter);

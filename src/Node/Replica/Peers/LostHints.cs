@@ -30,6 +30,9 @@ internal sealed class LostHints(LagEnvironment environment, Func<string, TimeSpa
     private ILookup<string, RingMember> _members = Array.Empty<RingMember>().ToLookup(member => member.DataCenter);
     private string _localDataCenter = "";
 
+    /// <inheritdoc cref="LagEnvironment.TakeoverAfter"/>
+    public TimeSpan TakeoverAfter => environment.TakeoverAfter;
+
     private long Now => Monotonic.Milliseconds(environment.Time);
 
     public void Use(Ring ring)
@@ -106,7 +109,7 @@ internal sealed class LostHints(LagEnvironment environment, Func<string, TimeSpa
             && ring.StateOf(member.ReplicaId) == RingMemberState.Removed && environment.DowntimeOf(member.ReplicaId) == TimeSpan.Zero;
     }
 
-    private bool IsLongDown(RingMember member) => environment.DowntimeOf(member.ReplicaId) >= environment.TakeoverAfter;
+    private bool IsLongDown(RingMember member) => environment.DowntimeOf(member.ReplicaId) >= TakeoverAfter;
 
     private long SilentSince(RingMember member) => Now - (long)environment.DowntimeOf(member.ReplicaId).TotalMilliseconds;
 
