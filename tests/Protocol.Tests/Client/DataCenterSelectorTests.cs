@@ -82,6 +82,18 @@ public sealed class DataCenterSelectorTests
     }
 
     [Fact]
+    public void Reason_to_stay_should_not_affect_equality()
+    {
+        var nodes = ConnectToWest(new AkkaKvClientOptions());
+        nodes.Lose(West);
+
+        nodes.AdvanceWith(2_100, East);
+
+        Assert.Equal("west is unavailable", SelectionOf(nodes)!.StayReason);
+        Assert.Equal(new AkkaKvDataCenter("west", "east"), SelectionOf(nodes));
+    }
+
+    [Fact]
     public void Earlier_release_should_get_no_queries_and_a_minute_to_catch_up()
     {
         var nodes = ConnectToWest(new AkkaKvClientOptions());

@@ -118,6 +118,44 @@ public sealed class FailoverScenarios
     }
 
     [Fact]
+    public void Survivors_should_take_over_once_for_a_member_that_is_down_and_then_removed()
+    {
+        var cluster = new TwoSiteCluster();
+        var (simulation, lost) = (cluster.Simulation, cluster.NodesIn(Remote)[0]);
+        cluster.Crash(lost);
+        simulation.Wait(10_000);
+        simulation.Moves.Decide(RingChange.Apply(simulation.Ring.Document, [new RemoveEdit(lost.Name)]));
+        simulation.Wait(5_000);
+
+        Assert.Equal(2, simulation.Checker.Coverage["hints taken over"]);
+    }
+
+    [Fact]
+    public void No_node_should_take_over_for_a_short_restart_or_a_cut_between_two_data_centers()
+    {
+        var cluster = new TwoSiteCluster();
+        cluster.StopCleanly(cluster.NodesIn(Remote)[0]);
+        cluster.Simulation.Wait(1_000);
+        cluster.Start(cluster.NodesIn(Remote)[0]);
+        cluster.CutWan();
+        cluster.Simulation.Wait(10_000);
+
+        Assert.DoesNotContain("hints taken over", cluster.Simulation.Checker.Coverage.Keys);
+    }
+
+    [Fact]
+    public void Backup_should_count_the_lag_from_the_failure_of_a_write_quorum()
+    {
+        var cluster = new TwoSiteCluster();
+        cluster.Simulation.Wait(2_000);
+        cluster.Crash(cluster.NodesIn(Remote)[..2]);
+        cluster.Simulation.Wait(20_000);
+
+        Assert.InRange(LagOf(cluster, Home, Remote).Inbound.TotalSeconds, 0, 2);
+        Assert.InRange(cluster.NodesIn(Home)[0].Lag.LongestInboundLag()!.Value.TotalSeconds, 20, 22);
+    }
+
+    [Fact]
     public void Client_should_fail_back_while_a_node_that_was_down_before_the_failover_stays_down()
     {
         var cluster = new TwoSiteCluster();

@@ -36,6 +36,9 @@ internal sealed class ShippedClient : IClientPort
     /// <summary>Plants a bug by changing the requests that nodes receive from this client, and their responses.</summary>
     public Func<IProtocolMessage, IProtocolMessage> Alter { get; init; } = message => message;
 
+    /// <summary>True to pass every request through a node's router, as if it had arrived over HTTP.</summary>
+    public bool IsAlwaysRouted { get; init; }
+
     public void Send(ClientRequest request, Action<ClientReply> reply)
     {
         if (request is WriteRequest { WriteId: null } write) request = write with { WriteId = _writeIds.Next() };
@@ -62,7 +65,7 @@ internal sealed class ShippedClient : IClientPort
 
     void IClientPort.Hello(string address, LaneHello hello)
     {
-        if (_simulation.NodeOf(address.Split(':')[0]) is { IsUp: true } node) _lanes[address] = new SimClientLane(node, hello, Receive) { Alter = Alter };
+        if (_simulation.NodeOf(address.Split(':')[0]) is { IsUp: true } node) _lanes[address] = new SimClientLane(node, hello, Receive) { Alter = Alter, IsAlwaysRouted = IsAlwaysRouted };
     }
 
     void IClientPort.Send(LaneLink link, IProtocolMessage message) => _lanes[link.Address].Send(message);

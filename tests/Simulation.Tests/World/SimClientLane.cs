@@ -32,6 +32,9 @@ internal sealed class SimClientLane
     /// <inheritdoc cref="ShippedClient.Alter"/>
     public required Func<IProtocolMessage, IProtocolMessage> Alter { get; init; }
 
+    /// <inheritdoc cref="ShippedClient.IsAlwaysRouted"/>
+    public required bool IsAlwaysRouted { get; init; }
+
     private long Now => Monotonic.Milliseconds(_node.Time);
 
     /// <summary>Takes a message from the client. A connection to a process that has ended is reset.</summary>
@@ -68,7 +71,7 @@ internal sealed class SimClientLane
 
     private void Run(ClientRequest request, TimeSpan remaining, Action<ClientReply> respond)
     {
-        var isDirect = _entry.DirectTokenOf(request, _node.Ring) is not null;
+        var isDirect = !IsAlwaysRouted && _entry.DirectTokenOf(request, _node.Ring) is not null;
         if (request is WriteRequest { WriteId.IsRetry: true }) _node.Simulation.Checker.Cover("client resent a write");
         var permit = default(AdmissionPermit);
         if ((isDirect ? _entry.Admit(request, ref permit) : _entry.PrepareForRouter(request, _node.Ring)) is { } failure)
