@@ -354,7 +354,7 @@ internal sealed class ClientDispatcher
         var wait = BackOffOf(request);
         if (failure is Overloaded { IsForOneKey: false }) _silence.Overloaded(now);
         var isForCaller = failure is RequestTimeout or DiskFull or NotEnoughReplicas { Cause: NotEnoughReplicas.UnavailableReceipt }
-            || request.ConfirmsOutage(failure);
+            || (!MayOutlastByFailover(failure) && request.ConfirmsOutage(failure));
         if (!failure.IsTransient || isForCaller || now + wait >= request.Deadline
             || (failure is Overloaded { IsForOneKey: false } && !MayRetryOverload(link, now)))
         {
@@ -375,6 +375,10 @@ internal sealed class ClientDispatcher
         // A second coordinator would only make the replicas of a hot key diverge.
         if (reply is Overloaded { IsForOneKey: true }) request.Link = null;
     }
+
+    /// <summary>True for an outage within one data center, which the client may be about to leave.</summary>
+    private bool MayOutlastByFailover(RequestFailure failure) =>
+        _settings.AllowsDataCenterFailover && failure is NotEnoughReplicas { DataCenter.Length: > 0 };
 
     /// <summary>A request beyond the window will wait for it, so its retry adds no load.</summary>
     private bool MayRetryOverload(NodeLink link, long now) =>

@@ -98,6 +98,19 @@ public sealed class RemoteCoordinatorScenarios
         Assert.IsType<RequestTimeout>(sites.Send(router, new Get(Key) { IsStrict = true }));
     }
 
+    [Fact]
+    public void Conditional_write_of_a_client_should_wait_for_its_failover()
+    {
+        var cluster = new TwoSiteCluster();
+        cluster.Simulation.ReportsOutages = true;
+        cluster.Crash(cluster.NodesIn(TwoSiteCluster.Home)[..2]);
+
+        var reply = cluster.Send(new Put(Key, "mine") { Condition = new(WriteConditionKind.DoesNotExist) });
+
+        Assert.False(Assert.IsType<Written>(reply).IsRemote);
+        Assert.Equal(TwoSiteCluster.Remote, cluster.Current);
+    }
+
     private static TwoSites StartDegraded(out SimNode survivor)
     {
         var sites = new TwoSites();

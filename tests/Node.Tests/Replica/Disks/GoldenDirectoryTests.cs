@@ -44,6 +44,7 @@ public sealed class GoldenDirectoryTests
     [InlineData("c740addf")]
     [InlineData("ba17f567")]
     [InlineData("5b5f64d9")]
+    [InlineData("9e0339f2")]
     public async Task Node_should_serve_everything_in_the_directory(string commit)
     {
         using var directory = new TempDirectory();
@@ -145,6 +146,12 @@ public sealed class GoldenDirectoryTests
                 await CheckDigestsAsync(kv, node);
                 await CheckIndexedExpiryAsync(node);
                 await CheckDataOfVersion030Async(kv, node);
+                break;
+            case "9e0339f2":
+                // A delete's horizon hides the value that another data center wrote before it.
+                var recreated = node.Running.Parts.Disk.Stores.Single().Get(RowKey.Of("recreated"u8))!.Value;
+                Assert.Equal(2, RecordCodec.Decode(recreated).Siblings.Length);
+                Assert.Equal(["new"], (await kv.GetEntryAsync<string>("recreated")).Siblings);
                 break;
             case "65b98f7":
                 // A restore of the prefix user/1 has succeeded since this one was interrupted.
