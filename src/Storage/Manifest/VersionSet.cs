@@ -118,8 +118,14 @@ internal sealed class VersionSet : IDisposable
 
     /// <summary>
     /// The second step. A view that a range drop has since replaced shows no rows written after the drop; see <see cref="RangeDrops"/>.
+    /// Nor does a view have the rows of a later memtable, so its sequence number must not include them.
     /// </summary>
-    public ulong NewestSequenceOf(ReadView view) => Math.Min(Volatile.Read(ref _visibleSequence), view.Levels.Drops.Horizon);
+    public ulong NewestSequenceOf(ReadView view)
+    {
+        var visible = Math.Min(Volatile.Read(ref _visibleSequence), view.Levels.Drops.Horizon);
+        var hasLaterMemtable = _current is { } current && current.Open != view.Open;
+        return hasLaterMemtable ? Math.Min(visible, view.Open.LastSequence) : visible;
+    }
 
     /// <summary>Makes the active memtable's rows visible up to a sequence number. Called on the log thread.</summary>
     public void Publish(ulong sequence)

@@ -7,6 +7,22 @@ public sealed class SnapshotTests
 {
     private readonly FaultInjectionFileSystem _files = new();
 
+    /// <summary>A flush and a later write occur between the two steps that take a snapshot.</summary>
+    [Fact]
+    public async Task Sequence_should_not_include_the_rows_of_a_later_memtable()
+    {
+        await using var store = Rows.Open(new FaultInjectionFileSystem());
+        await store.PutAsync("a", "old");
+
+        var lease = store.Versions.LeaseView();
+        await store.FlushAsync();
+        await store.PutAsync("b", "new");
+        using var snapshot = new Snapshot(lease, store.Versions.NewestSequenceOf(lease.View));
+
+        Assert.Single(snapshot.Scan(default, default));
+        Assert.Equal(1ul, snapshot.Sequence);
+    }
+
     [Fact]
     public async Task Snapshot_should_be_unaffected_by_later_changes()
     {
