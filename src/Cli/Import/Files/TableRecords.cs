@@ -199,7 +199,7 @@ internal sealed class TableRecords
     private void RejectRecordAsHeader(List<string> names, long line)
     {
         var keyNames = _rules.Options.KeyTemplate?.FieldNames ?? [_rules.KeyName ?? "key"];
-        if (_rules.Options.HasHeader || !keyNames.All(name => name.Trim() is { Length: > 0 } text && text.All(char.IsAsciiDigit)))
+        if (_rules.Options.HasHeader || !keyNames.All(name => uint.TryParse(name, out var position) && position <= names.Count))
             return;
 
         // This is the header that pandas writes for unnamed columns.

@@ -71,6 +71,10 @@ public sealed class TableRecordsTests
     }
 
     [Fact]
+    public async Task Numeric_key_name_that_is_no_position_should_need_no_confirmation() =>
+        Assert.Single((await ReadSource.OfAsync("name,2020\nAnn,a\n", options: new() { KeyName = "2020" })).Rows);
+
+    [Fact]
     public async Task Header_that_numbers_the_columns_should_be_accepted_with_a_warning()
     {
         var read = await ReadSource.OfAsync("0,1\na,b\n", options: new() { KeyName = "0" });
