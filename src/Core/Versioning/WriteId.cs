@@ -68,7 +68,7 @@ public readonly record struct WriteId(Guid Source, ulong Number, bool IsRetry = 
 public sealed class WriteIdSource
 {
     /// <summary>Half of the lead from which nodes reject a stamp.</summary>
-    private static readonly ulong FarAhead = HybridTimestamp.Of(TimeSpan.MillisecondsPerDay / 2).Value;
+    private static readonly ulong FarAhead = HybridTimestamp.Of((long)TimeSpan.FromHours(12).TotalMilliseconds).Value;
 
     private readonly Guid _source;
     private ulong _last;

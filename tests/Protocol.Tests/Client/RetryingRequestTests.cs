@@ -3,7 +3,9 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace AkkaKv.Protocol.Tests;
 
-public sealed class RetryingRequestTests
+#pragma warning disable CA1001 // xunit disposes what it has initialized.
+public sealed class RetryingRequestTests : IAsyncLifetime
+#pragma warning restore CA1001
 {
     private static readonly NotEnoughReplicas Outage = new(2, 1);
 
@@ -16,6 +18,10 @@ public sealed class RetryingRequestTests
         _store = new InMemoryAkkaKv(new AkkaKvOptions { TimeProvider = _time, Timeout = TimeSpan.FromSeconds(5) });
         _client = new InterceptingClient(_store);
     }
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync() => await _store.DisposeAsync();
 
     [Theory]
     [InlineData(null, true)]
