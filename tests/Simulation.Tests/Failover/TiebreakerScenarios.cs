@@ -1,3 +1,5 @@
+using AkkaKv.Protocol;
+
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>A client that has written in the standby data center during an outage of its home, and then loses the standby too.</summary>
@@ -9,10 +11,11 @@ public sealed class TiebreakerScenarios
 
     private readonly FailoverSites _sites = new([3, 3, 1], seed: 1, isTraced: false);
     private readonly FailoverUser _user;
+    private bool _forgetsEarlierDataCenters;
 
     public TiebreakerScenarios()
     {
-        _user = new FailoverUser(_sites, "key", new AkkaKvOptions { DataCenter = Home }, message => message);
+        _user = new FailoverUser(_sites, "key", new AkkaKvOptions { DataCenter = Home }, Alter);
         _sites.Simulation.Wait(2_000);
         _sites.Fail(Home);
         Assert.Equal(Standby, SiteAfter(2_000));
@@ -48,6 +51,42 @@ public sealed class TiebreakerScenarios
         Assert.Equal(Home, SiteAfter(15_000));
         Assert.Equal(40, _sites.Simulation.Checker.Coverage["read a write from another data center"]);
     }
+
+    [Fact]
+    public void Client_should_stay_at_the_tiebreaker_while_the_standby_holds_hints_that_cannot_reach_its_home()
+    {
+        StrandHintsAtStandby();
+
+        Assert.Equal(Tiebreaker, SiteAfter(15_000));
+        Assert.Contains("in dc1 is unreachable from dc2", _user.Client.DataCenter!.StayReason, StringComparison.Ordinal);
+
+        _sites.HealLinks();
+        Assert.Equal(Home, SiteAfter(15_000));
+    }
+
+    [Fact]
+    public void Planted_bug_that_forgets_the_standby_should_be_detected()
+    {
+        _forgetsEarlierDataCenters = true;
+        StrandHintsAtStandby();
+
+        var fault = Assert.Throws<SimulationFault>(() => SiteAfter(15_000));
+
+        Assert.Contains("a read in dc2 missed the put", fault.Message, StringComparison.Ordinal);
+    }
+
+    /// <summary>Leaves one node of the standby, which only the tiebreaker can reach.</summary>
+    private void StrandHintsAtStandby()
+    {
+        _sites.Fail(Standby, survivors: 1);
+        Assert.Equal(Tiebreaker, SiteAfter(3_000));
+        _sites.HealLinks();
+        _sites.Cut(Standby, Home);
+        _sites.Recover(Home);
+    }
+
+    private IProtocolMessage Alter(IProtocolMessage message) =>
+        _forgetsEarlierDataCenters && message is DataCenterQuery query ? query with { EarlierSources = [] } : message;
 
     /// <summary>The user checks its writes as soon as it notices a move.</summary>
     private string SiteAfter(int milliseconds)
