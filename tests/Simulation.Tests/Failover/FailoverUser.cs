@@ -124,8 +124,7 @@ internal sealed class FailoverUser
         Send(request, reply =>
         {
             if (reply is not WriteDone) return;
-            // A data center that lacks a quorum can still acknowledge a default write, with the help of a remote fallback node.
-            var isPlaceKnown = moves == _moves && !reply.IsRemote && (request.IsStrict || !_sites.WasDownSince(_site, sentAt));
+            var isPlaceKnown = moves == _moves && !reply.IsRemote;
             var write = new Write(key, request is Delete, isPlaceKnown ? _site : null, sentAt, _sites.Now);
             if (isPlaceKnown) write.Sites.Add(_site);
             _writes.Add(write);

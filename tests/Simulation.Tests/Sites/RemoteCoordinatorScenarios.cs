@@ -89,6 +89,16 @@ public sealed class RemoteCoordinatorScenarios
     }
 
     [Fact]
+    public void Fallback_node_in_another_data_center_should_count_only_for_a_marked_write()
+    {
+        var sites = new TwoSites(nodesPerSite: 4);
+        sites.Crash(sites.Simulation.Nodes.Where(node => node.DataCenter == "dc1" && node != sites.East[0]));
+
+        Assert.IsType<NotEnoughReplicas>(sites.Send(sites.East[0], new Put(Key, "mine") { IsPinned = true }));
+        Assert.True(Assert.IsType<Written>(sites.Send(sites.East[0], new Put(Key, "other"))).IsRemote);
+    }
+
+    [Fact]
     public void Strict_read_should_not_be_hedged_to_another_data_center()
     {
         var sites = new TwoSites(nodesPerSite: 4);

@@ -31,6 +31,9 @@ internal sealed class Replication
     private QuorumRequirement _requirement = null!;
     private bool _isStrict;
 
+    /// <summary>True if no other data center may store the write in place of a local owner (<see cref="DataCenterScope"/>).</summary>
+    private bool _staysLocal;
+
     /// <summary>True if the requirement includes a copy outside the coordinator's tiebreaker (<see cref="TiebreakerQuorums"/>).</summary>
     private bool _needsSecondCopy;
 
@@ -85,6 +88,9 @@ internal sealed class Replication
     /// <summary>A node that stores the write, with a hint, on behalf of a slot's owner.</summary>
     private sealed class Fallback(ReplicaId node, int slot, long sentAt)
     {
+        /// <summary>True if the owner is in the coordinator's data center, and the node is not.</summary>
+        public required bool IsRemote { get; init; }
+
         public ReplicaId Node => node;
 
         public int Slot => slot;
@@ -119,6 +125,10 @@ internal sealed class Replication
 
     /// <summary>True once all owners are covered and none can still acknowledge, which would withdraw its hint.</summary>
     public bool IsDone => IsWrittenOrHinted && _pending == 0;
+
+    /// <summary>True if the quorum needs a fallback node in another data center in place of a local owner.</summary>
+    public bool DependsOnRemoteFallback => _fallbacks is not null && !IsMetByOwners
+        && _fallbacks.Exists(fallback => fallback.IsRemote && _tally.Durable.Contains(fallback.Node));
 
     public RequestTimeout TimedOut() => _requirement.TimedOut(_tally.Weakest);
 
@@ -163,6 +173,7 @@ internal sealed class Replication
         if (level == Consistency.EachQuorum && _key.Span.SequenceEqual(RunningBackups.Key))
             _requirement = TiebreakerQuorums.WithoutUnreachable(_requirement, ring, _coordinator.Environment.IsReachable);
         _isStrict = write.Request.IsStrict || isBecomingStrong;
+        _staysLocal = DataCenterScope.StaysLocal(write.Request, ring, write.Token, Self);
         _tally.Reset(_owners, _requirement);
         for (var slot = 0; slot < _owners.Length; slot++)
         {
@@ -365,6 +376,9 @@ internal sealed class Replication
 
     private string DataCenterOf(ReplicaId replica) => _ring.DataCenterOf(replica);
 
+    private bool IsRemoteFor(ReplicaId fallback, ReplicaId owner) =>
+        DataCenterOf(owner) == DataCenterOf(Self) && DataCenterOf(fallback) != DataCenterOf(Self);
+
     private bool IsInTiebreaker(ReplicaId replica) => _ring.Tiebreakers.Contains(DataCenterOf(replica));
 
     /// <summary>
@@ -374,6 +388,7 @@ internal sealed class Replication
     private bool CountsFor(ReplicaId fallback, ReplicaId owner)
     {
         if (_needsSecondCopy && IsInTiebreaker(fallback) && !IsInTiebreaker(owner)) return false;
+        if (_staysLocal && IsRemoteFor(fallback, owner)) return false;
         var level = _requirement.Level;
         var spansDataCenters = level == Consistency.EachQuorum || level == Consistency.Quorum || level == Consistency.All;
         return !spansDataCenters || DataCenterOf(fallback) == DataCenterOf(owner);
@@ -464,7 +479,7 @@ internal sealed class Replication
         if (_fallbacks?.Exists(fallback => fallback.Slot == slot && fallback.IsPending) == true) return;
         if (NextFallback(slot) is { } node)
         {
-            (_fallbacks ??= []).Add(new Fallback(node, slot, _coordinator.Now));
+            (_fallbacks ??= []).Add(new Fallback(node, slot, _coordinator.Now) { IsRemote = IsRemoteFor(node, _owners[slot]) });
             Send(node, _storeRequest! with { HintFor = _owners[slot] });
             return;
         }

@@ -517,7 +517,7 @@ internal sealed class WriteOperation : Operation
         if (_replication.MayReportUnseen(SlowAfterMilliseconds())) return;
 
         var needsNewDot = _unseen?.NeedsNewDot(_write, _assigned!) == true;
-        if (!needsNewDot && _assigned is { IsRepeat: false, Superseded: <= 1 }
+        if (!needsNewDot && _assigned is { IsRepeat: false, Superseded: <= 1 } && !_replication.DependsOnRemoteFallback
             && PlainReply.ToWrite(Coordinator.Ring!, _write.Request, _write.Token, _assigned.Encoded, _assigned.PurgeNumber) is { } plain)
         {
             Respond(plain);

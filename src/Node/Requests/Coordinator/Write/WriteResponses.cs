@@ -18,6 +18,7 @@ internal static class WriteResponses
             Replicas = write.Request.WantsReplicas ? replication.DurableNames() : [],
             UnseenReplaced = UnreadSiblingsReplaced(write, assigned),
             Siblings = view.Siblings,
+            IsRemote = replication.DependsOnRemoteFallback,
         };
     }
 
