@@ -172,7 +172,7 @@ public sealed class AkkaKvHostingTests : IDisposable
         var keys = reference.GetConfig(plugin).AsEnumerable().Concat(reference.GetConfig("akka.persistence.akkakv").AsEnumerable())
             .Select(pair => pair.Key);
         // The client is a host service, and types are registered through a separate method.
-        Assert.Empty(keys.Except(written).Except(["class", "circuit-breaker", "router", "contacts", "types", "plain-json"]));
+        Assert.Empty(keys.Except(written).Except(["class", "circuit-breaker", "router", "contacts", "cluster-id", "types", "plain-json"]));
         Assert.Equal(options is AkkaKvJournalOptions, config.GetBoolean(NamedTypeSerializer.PlainJsonPath));
         Assert.Equal("x \"y\" {", config.GetString($"{plugin}.key-prefix"));
         Assert.Equal(TimeSpan.FromMilliseconds(1234), config.GetTimeSpan($"{plugin}.timeout"));
