@@ -67,6 +67,7 @@ public sealed class TiebreakerTests
     [InlineData(Layout, "east", "", "", "ok: All keys are available. 7 nodes in 3 racks up; every key has 7 replicas.")]
     [InlineData(Layout, "east", "n1", "", "ok: All keys are available. However, all partitions are under-replicated.")]
     [InlineData(Layout, "central", "n2 n3 n4", "", "warning: Cannot tolerate another node failure. All keys are still available;")]
+    [InlineData(Layout, "east", "n2", "", "warning: Cannot tolerate another node failure in east.")]
     [InlineData(Layout, "central", "n2 n3 n4 n5 n6 n7", "", "critical: 16 of 16 partitions unavailable.")]
     [InlineData(Layout, "east", "n3 n4", "", "critical: 16 of 16 partitions unavailable. Too few of their replicas in east are reachable.")]
     [InlineData("east east east west west west", "east", "n4 n5 n6", "", "critical: All strong keys are unavailable.")]

@@ -14,6 +14,8 @@ internal sealed class HealthVerdict(Ring ring, string dataCenter, HashSet<Replic
 
     private int Partitions => ring.Document.Partitions.Length;
 
+    private string Place => _served is [{ Length: > 0 } name] ? $" in {name}" : "";
+
     public static HealthInfo Of(NodeParts node, Ring ring) =>
         new HealthVerdict(ring, ring.DataCenterOf(node.Context.Self), RingHealth.Readable(node, ring), RingHealth.Writable(node, ring))
             .Decide();
@@ -24,16 +26,15 @@ internal sealed class HealthVerdict(Ring ring, string dataCenter, HashSet<Replic
         var unwritable = PartitionsWhere(partition => !HasQuorum(partition, ring.Document.WriteQuorum, writable));
         var withoutMajority = PartitionsWhere(
             partition => ring.Conflicts.HasStrong && ring.MajorityOf(partition).Unreachable(writable.Contains) is not null);
-        var place = _served is [{ Length: > 0 } name] ? $" in {name}" : "";
         if (unreadable.Count > 0)
         {
-            var detail = $"Too few of their replicas{place} are reachable.";
+            var detail = $"Too few of their replicas{Place} are reachable.";
             return Outage($"{ShareOf(unreadable)} unavailable", detail, unreadable, unwritable, withoutMajority);
         }
 
         if (unwritable.Count > 0)
         {
-            var detail = $"Too few of their replicas{place} accept writes.";
+            var detail = $"Too few of their replicas{Place} accept writes.";
             return Outage($"{ShareOf(unwritable)} lack a write quorum", detail, unwritable, unwritable, withoutMajority);
         }
 
@@ -41,7 +42,7 @@ internal sealed class HealthVerdict(Ring ring, string dataCenter, HashSet<Replic
         var headline = withoutMajority.Count == Partitions
             ? "All strong keys are unavailable"
             : $"Strong keys are unavailable in {ShareOf(withoutMajority)}";
-        return Verdict(HealthInfo.Critical, headline, $"No majority of their replicas accepts writes. Ordinary keys are available{place}.");
+        return Verdict(HealthInfo.Critical, headline, $"No majority of their replicas accepts writes. Ordinary keys are available{Place}.");
     }
 
     private static HealthInfo Verdict(string level, string headline, string detail) =>
@@ -67,7 +68,10 @@ internal sealed class HealthVerdict(Ring ring, string dataCenter, HashSet<Replic
             _ => $"{ShareOf(degraded)} are under-replicated",
         };
         if (RingHealth.FailuresSurvivable(ring, dataCenter, readable, writable) == 0)
-            return Verdict(HealthInfo.Warning, "Cannot tolerate another node failure", $"All keys are still available; {replicas}.");
+        {
+            var headline = $"Cannot tolerate another node failure{(ring.DataCenters.Length > 1 ? Place : "")}";
+            return Verdict(HealthInfo.Warning, headline, $"All keys are still available; {replicas}.");
+        }
 
         var racks = ring.Members.Select(member => (member.DataCenter, member.Rack)).Distinct().Count();
         var nodes = Phrases.Count(readable.Count, "node") + (racks > 1 ? $" in {Phrases.Count(racks, "rack")}" : "");
