@@ -445,8 +445,15 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
 
     private void OnRingOfOthers(Ring ring, string source)
     {
-        _ringOfOthers = ring.Document;
         var name = _node.Settings.Name;
+        if (_ringOfOthers is null && OwnClusterId is null && _seeds.Count == 0)
+        {
+            _log.Warning(
+                "Not founding a cluster, because the cluster {0} has called this address and expects a member named '{1}'. To found a " +
+                "separate cluster, give this node another name and an empty data directory", ring.Document.ClusterId, name);
+        }
+
+        _ringOfOthers = ring.Document;
         _life.WaitingFor = $"a place in the ring: this node is not a member of cluster {ring.Document.ClusterId} (reported by {source})"
             + (ring.HasLeft(name) ? $"; '{name}' has left the ring, and can rejoin only with 'akkakv cluster join'" : "");
         if (ring.StateOf(_node.Self) is { } state)
