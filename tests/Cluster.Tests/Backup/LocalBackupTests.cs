@@ -63,6 +63,29 @@ public sealed class LocalBackupTests : IDisposable
     }
 
     [Fact]
+    public async Task Data_center_that_restarted_during_an_outage_should_yield_an_unconfirmed_backup()
+    {
+        await using var cluster = await InProcessCluster.StartAsync(["west", "east"], Hocon);
+        var collections = await FillAsync(cluster);
+        var transfers = Enumerable.Range(0, 4).Select(account => TransferUntilFailureAsync(cluster, account)).ToList();
+        await Eventually.HoldsAsync(async () => await cluster.Client.GetAsync<int>($"{Accounts}to3") > 10, "transfers are running");
+        await cluster.StopNodeAsync(1);
+        var acknowledged = await Task.WhenAll(transfers);
+        await cluster.StopNodeAsync(0);
+        await cluster.StartNodeAsync(0, Hocon);
+        await cluster.PutAsync(("during", "outage"));
+
+        var backup = await BackUpAsync(cluster, "unconfirmed");
+
+        await using var target = await InProcessCluster.StartAsync(1, CollectionSamples.Hocon);
+        await target.JsonAsync("backup", "restore", _folder.Path, "--id", IdOf(backup));
+        await target.SendAsync<Found>(new Get("during"));
+        Assert.Equal(collections, await DescribeAsync(target));
+        foreach (var (account, count) in acknowledged.Index())
+            Assert.InRange(await target.Client.GetAsync<int>($"{Accounts}to{account}"), count, count + 1);
+    }
+
+    [Fact]
     public async Task Stopped_tiebreaker_should_not_prevent_a_complete_backup_unless_another_node_is_down_too()
     {
         await using var cluster = await InProcessCluster.StartAsync(

@@ -20,6 +20,9 @@ internal static class LocalBackups
         var plan = LocalExport.Plan(
             ring, ring.DataCenterOf(node.Context.Self), peers.IsReachable, peers.Liveness.Down,
             member => peers.Features.Knows(member, NodeFeature.SecondCopies));
+        // Only the other data centers could verify the disk.
+        if (plan.Mode == LocalBackupModes.Isolated && ring.Conflicts.HasStrong && !node.Disk.Identity.IsVerified)
+            plan = plan with { Mode = LocalBackupModes.Unconfirmed };
         return plan with { LagMs = (long?)peers.Lag.LongestInboundLag()?.TotalMilliseconds };
     }
 

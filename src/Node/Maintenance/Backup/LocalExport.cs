@@ -10,6 +10,9 @@ internal sealed record LocalExport(string DataCenter, string Mode)
     /// <summary>True if no request leaves the data center, so the backup has no snapshot and no linearizable reads.</summary>
     public bool ReadsLocalOwnersOnly => Mode != LocalBackupModes.Majority;
 
+    /// <summary>True if strong keys may be outdated, so that nodes which restarted during the outage can be read.</summary>
+    public bool AcceptsUnverifiedDisks => Mode == LocalBackupModes.Unconfirmed;
+
     /// <summary>The best backup that a data center can take by itself.</summary>
     /// <param name="ring">The ring.</param>
     /// <param name="dataCenter">The data center.</param>

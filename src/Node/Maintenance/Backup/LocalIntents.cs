@@ -31,8 +31,7 @@ internal sealed class LocalIntents(IExportSource source, Ring ring, LocalExport 
         Dictionary<ReplicaId, ReadOnlyMemory<byte>> copies = [];
         foreach (var owner in owners)
         {
-            var reply = await source.AskAsync(owner.ReplicaId, new ReplicaRead(key), ring.Epoch, cancellation).ConfigureAwait(false);
-            if (reply is ReplicaRecord copy) copies[owner.ReplicaId] = copy.Record;
+            if (await TryReadAsync(owner.ReplicaId, key).ConfigureAwait(false) is { } copy) copies[owner.ReplicaId] = copy;
         }
 
         local.RequireCommittedValues(ring, partition, copies.ContainsKey);
@@ -41,5 +40,18 @@ internal sealed class LocalIntents(IExportSource source, Ring ring, LocalExport 
         if (newest is not { Register.IsDeleted: false }) return false;
         var outcome = Wire.Decision.Parser.ParseFrom(newest.Register.Value.Span);
         return outcome.Attempt == attempt.Number && outcome.Keys.Count > 0;
+    }
+
+    /// <summary>An unverified disk rejects reads of strong keys, but serves scans.</summary>
+    private async Task<ReadOnlyMemory<byte>?> TryReadAsync(ReplicaId owner, byte[] key)
+    {
+        var reply = await source.AskAsync(owner, new ReplicaRead(key), ring.Epoch, cancellation).ConfigureAwait(false);
+        if (reply is ReplicaRecord copy) return copy.Record;
+        if (!local.AcceptsUnverifiedDisks || reply is not ReplicaRefusal { Reason: RefusalReason.Unconfirmed }) return null;
+
+        var rowKey = RowKey.Of(key);
+        var scan = new ReplicaScan(rowKey, RowKey.After(rowKey), LimitRows: 1, RecordQuery.MaximumLimitBytes);
+        if (await source.AskAsync(owner, scan, ring.Epoch, cancellation).ConfigureAwait(false) is not ReplicaRows page) return null;
+        return page.Rows.Select(row => row.Record).FirstOrDefault();
     }
 }

@@ -259,10 +259,15 @@ internal sealed class RangeRead
         }
     }
 
-    /// <summary>Fails unless the owner has a verified disk, knows of the partition's last change, and has lost none of its rows.</summary>
+    /// <summary>Fails unless the owner's disk is acceptable, and it knows of the partition's last change and has lost no rows.</summary>
     private async Task<ReplicaCopy?> CheckIntactAsync(ReplicaId owner, CancellationToken cancellation)
     {
-        var request = new RowStreamRequest(_leaves) { Filter = RowFilter.None, FenceEpoch = Ring.PartitionAt(Partition).ChangedInEpoch };
+        var request = new RowStreamRequest(_leaves)
+        {
+            Filter = RowFilter.None,
+            FenceEpoch = Ring.PartitionAt(Partition).ChangedInEpoch,
+            AcceptsUnverified = Local is { AcceptsUnverifiedDisks: true },
+        };
         await foreach (var frame in _source.ReadAsync(owner, request, cancellation).ConfigureAwait(false))
         {
             lock (_unreadable) _floorRevision = Math.Max(_floorRevision, frame.Floor.Revision);

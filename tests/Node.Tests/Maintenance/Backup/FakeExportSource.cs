@@ -56,6 +56,8 @@ internal sealed class FakeExportSource : IExportSource
 
     public HashSet<ReplicaId> Rebuilding { get; } = [];
 
+    public HashSet<ReplicaId> Unverified { get; } = [];
+
     /// <summary>The epoch of the ring that the other members use, if it is newer than this node's.</summary>
     public long PeerEpoch { get; set; }
 
@@ -70,6 +72,8 @@ internal sealed class FakeExportSource : IExportSource
     public int Steps { get; private set; }
 
     public int StreamedRows { get; private set; }
+
+    private static ReplicaRefusal UnverifiedDisk => new(RefusalReason.Unconfirmed, "unverified");
 
     public bool HasSecondCopies(ReplicaId replica) => false;
 
@@ -108,6 +112,8 @@ internal sealed class FakeExportSource : IExportSource
     {
         await Task.CompletedTask;
         if (Step(source, isGated: request.FenceEpoch is not null) is { } refusal) throw new RefusalException(refusal);
+        if (request is { FenceEpoch: not null, AcceptsUnverified: false } && Unverified.Contains(source))
+            throw new RefusalException(UnverifiedDisk);
         var rows = request.Filter == RowFilter.None ? [] : Scan(source, request.Bounds.From, request.Bounds.Until);
         if (!IsEarlierRelease && request.NewestRuns is { } runs) rows = Newest(source, runs);
         if (!IsEarlierRelease && request.WantsLastChanges) rows = [.. request.Tokens.SelectMany(range => LastChangesOf(source, range))];
@@ -127,6 +133,7 @@ internal sealed class FakeExportSource : IExportSource
             ReplicaScan when ringEpoch < PeerEpoch => new ReplicaRefusal(RefusalReason.StaleRing, "the partition has moved"),
             ReplicaScan scan when Scan(replica, scan.From, scan.Until) is var rows =>
                 new ReplicaRows([.. rows.Take(2)], IsEnd: rows.Count <= 2),
+            ReplicaRead when Unverified.Contains(replica) => UnverifiedDisk,
             ReplicaRead read => new ReplicaRecord(0, _rows[replica].GetValueOrDefault(RowKey.Of(read.Key.Span))),
             TreeQuery query when HasTrees => Hashes(replica, query),
             _ => (ReplicaReply)new ReplicaRefusal(RefusalReason.TreeNotReady, "no tree"),

@@ -81,6 +81,10 @@ public sealed class LocalExportTests
 
         Assert.Equal(new Dictionary<string, string> { ["strong/k"] = expected }, await ExportAsync(Isolated));
 
+        _cluster.Unverified.UnionWith([A, B]);
+        await Assert.ThrowsAsync<ExportException>(() => ExportAsync(Isolated));
+        Assert.Equal(new Dictionary<string, string> { ["strong/k"] = expected }, await ExportAsync(Unconfirmed));
+
         static Register DecisionOf(ulong attempt) =>
             new() { IsDeleted = false, Value = new Decision(attempt, ["strong/k"u8.ToArray()]).Encode(), Revision = attempt };
     }

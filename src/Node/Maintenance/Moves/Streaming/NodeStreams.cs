@@ -100,8 +100,12 @@ internal sealed class NodeStreams : IRowSource, IRestoreSender
     {
         if (!_disk.Identity.IsConfirmed)
             return new ReplicaRefusal(RefusalReason.Unconfirmed, $"the node is waiting for {_disk.Identity.WaitingFor}");
-        if (request.FenceEpoch is { } epoch && _disk.Gate.WhyUnverified(new TransferQuery(request.Partition, default, 0, epoch)) is { } why)
-            return why;
+        if (request is { FenceEpoch: { } epoch, AcceptsUnverified: false }
+            && _disk.Gate.WhyUnverified(new TransferQuery(request.Partition, default, 0, epoch)) is { } unverified)
+        {
+            return unverified;
+        }
+
         if (_node.Ring is not { } ring) return new ReplicaRefusal(RefusalReason.StaleRing, "this node has no ring yet");
         return OwnerCheck.RefusalOf(_node.Self, _disk, ring, request.Partition, request.FenceEpoch)
             ?? LocalCopy.RefusalOf(_node.Self, ring, request, _transfers);

@@ -65,6 +65,12 @@ internal sealed record RowStreamRequest(RepairRange Partition)
     /// </summary>
     public long? FenceEpoch { get; init; }
 
+    /// <summary>
+    /// If true, a request with a <see cref="FenceEpoch"/> is also served from an unverified disk, whose strong keys may be outdated.
+    /// Earlier releases ignore it.
+    /// </summary>
+    public bool AcceptsUnverified { get; init; }
+
     /// <summary>The receiver's purge number for the partition. A source with an older one adopts it before it reads.</summary>
     public ulong PurgeNumber { get; init; }
 

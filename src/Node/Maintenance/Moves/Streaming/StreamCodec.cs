@@ -90,6 +90,7 @@ internal static class StreamCodec
             Tokens = ReadRanges(wire.TokenRanges),
             NewestRuns = wire.HasNewestRuns ? (int)Math.Min(wire.NewestRuns, int.MaxValue) : null,
             WantsLastChanges = wire.LastChanges,
+            AcceptsUnverified = wire.AcceptsUnverified,
             WantsOnlyBallots = wire.OnlyBallots && (RowFilter)wire.Filter == RowFilter.Registers,
             Work = Enum.IsDefined((WorkClass)wire.WorkClass) ? (WorkClass)wire.WorkClass : WorkClass.Move,
             FenceEpoch = wire.HasFenceEpoch ? (long)wire.FenceEpoch : null,
@@ -157,6 +158,7 @@ internal static class StreamCodec
             FrameBytes = (uint)request.FrameBytes,
             LastChanges = request.WantsLastChanges,
             OnlyBallots = request.WantsOnlyBallots,
+            AcceptsUnverified = request.AcceptsUnverified,
         };
         foreach (var (first, last) in request.Tokens) wire.TokenRanges.Add([first.Value, last.Value]);
         if (request.NewestRuns is { } runs) wire.NewestRuns = (uint)runs;
