@@ -11,8 +11,8 @@ internal static class RetryingRequest
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
-    /// Retries one page of a listing until its timeout. A listing that is already under way waits longer for a slow or overloaded cluster,
-    /// but not for an outage.
+    /// Retries one page of a listing until its timeout. Pages after the first wait longer for a slow or overloaded cluster, but not
+    /// for an outage.
     /// </summary>
     /// <param name="client">The client.</param>
     /// <param name="request">A <see cref="ListKeys"/> or a <see cref="Scan"/>.</param>
