@@ -57,6 +57,8 @@ internal sealed class CommitPipeline(
 
     private readonly MemtableLimit _limit = new(options);
 
+    private readonly ChunkPool _chunks = new(options.MemtableLimitBytes);
+
     /// <summary>Set once the active memtable is half full, so that a store with few writes needs space for only one log.</summary>
     private bool _hasRequestedSpareLog;
 
@@ -159,7 +161,7 @@ internal sealed class CommitPipeline(
     private void BeginNextMemtable()
     {
         throttle.WaitForCapacity();
-        var next = new Memtable(log.BeginNext(), options);
+        var next = new Memtable(log.BeginNext(), options, _chunks);
         versions.BeginMemtable(next);
         next.Release();
         _limit.ChooseNext();
@@ -207,6 +209,7 @@ internal sealed class CommitPipeline(
 
     private void End()
     {
+        _chunks.Close();
         try
         {
             log.Sync();

@@ -11,8 +11,6 @@ internal sealed class Memtable : RefCounted
     /// <summary>The number of keys whose CPU cache misses are overlapped by prefetching.</summary>
     public const int PrefetchKeys = 16;
 
-    private const int ChunkBytes = 1 << 20;
-
     /// <summary>A full memtable has a few small rows per bucket, and the buckets take at most 3% of its size.</summary>
     private const int BytesPerBucket = 512;
 
@@ -24,11 +22,12 @@ internal sealed class Memtable : RefCounted
 
     /// <param name="logNumber">The log that holds the same rows.</param>
     /// <param name="options">Provides the size limit, and tells whether keys are hashed.</param>
-    public Memtable(ulong logNumber, StorageOptions options)
+    /// <param name="chunks">Provides the memory and takes it back; null to use the OS.</param>
+    public Memtable(ulong logNumber, StorageOptions options, ChunkPool? chunks = null)
     {
         var limitBytes = options.MemtableLimitBytes;
         LogNumber = logNumber;
-        _arena = new NativeArena((int)Math.Clamp(limitBytes / 4, 4096, ChunkBytes));
+        _arena = chunks is null ? new NativeArena(ChunkPool.ChunkBytesFor(limitBytes)) : new NativeArena(chunks);
         _rows = new SkipList(_arena, options.HasHashedKeys ? BitOperations.Log2((ulong)limitBytes / BytesPerBucket) : 0);
     }
 

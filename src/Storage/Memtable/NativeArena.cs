@@ -10,11 +10,20 @@ internal sealed unsafe class NativeArena
     private const int Alignment = 8;
 
     private readonly int _chunkBytes;
+    private readonly ChunkPool? _pool;
+    private readonly List<nint> _rented = [];
+
+    /// <summary>The chunks that are not from the pool.</summary>
     private readonly List<(nint Start, long Bytes)> _chunks = [];
     private byte* _next;
     private long _left;
 
+    /// <summary>Creates an arena that returns its memory to the OS.</summary>
     public NativeArena(int chunkBytes) => _chunkBytes = chunkBytes;
+
+    /// <summary>Creates an arena that reuses the memory of earlier ones.</summary>
+    public NativeArena(ChunkPool pool)
+        : this(pool.ChunkBytes) => _pool = pool;
 
     /// <summary>The bytes allocated so far.</summary>
     public long UsedBytes { get; private set; }
@@ -31,7 +40,7 @@ internal sealed unsafe class NativeArena
 
         if (bytes > _left)
         {
-            _next = NewChunk(_chunkBytes);
+            _next = _pool is null ? NewChunk(_chunkBytes) : RentChunk(_pool);
             _left = _chunkBytes;
         }
 
@@ -56,10 +65,23 @@ internal sealed unsafe class NativeArena
         foreach (var (start, bytes) in _chunks)
             NativeBytes.Free((byte*)start, bytes);
         _chunks.Clear();
+
+        foreach (var chunk in _rented)
+            _pool!.Return((byte*)chunk);
+        _rented.Clear();
+    }
+
+    private byte* RentChunk(ChunkPool pool)
+    {
+        var chunk = pool.Rent();
+        _rented.Add((nint)chunk);
+        return chunk;
     }
 
     private byte* NewChunk(long bytes)
     {
+        // A memtable of large rows cannot use the idle chunks, which would add to its size.
+        _pool?.Trim(bytes);
         var chunk = NativeBytes.Allocate(bytes);
         _chunks.Add(((nint)chunk, bytes));
         return chunk;
