@@ -10,25 +10,18 @@ namespace AkkaKv.Storage;
 /// </summary>
 internal sealed class TableWriter : IDisposable
 {
-    /// <summary>Blocks are buffered up to this size before they are written to the OS.</summary>
-    private const int BufferBytes = 256 << 10;
-
     /// <summary>A false positive costs a block read and prevents a confirmation, so large rows get a more exact filter.</summary>
     private const int LargeRowBloomBits = 16;
 
     private const int LargeRowBytes = 2 << 10;
 
-    private readonly IWritableFile _file;
+    private readonly TableOutput _output;
     private readonly StorageOptions _options;
     private readonly ulong _number;
     private readonly ulong _smallestSequence;
     private readonly BlockBuilder _block;
     private readonly BlockBuilder _index = new(restartInterval: 1);
     private readonly ArrayBufferWriter<byte> _separator = new();
-
-    /// <summary>Pooled, because one compaction can write hundreds of tables, and the buffer is on the large object heap.</summary>
-    private PooledArray _buffer;
-    private int _buffered;
     private CompressionBackoff _backoff;
     private byte[] _smallestKey = [];
     private PooledList<ulong> _hashes;
@@ -44,7 +37,7 @@ internal sealed class TableWriter : IDisposable
     /// <param name="options">Block, filter and compression options.</param>
     public TableWriter(IFileSystem files, string directory, ulong number, ulong smallestSequence, StorageOptions options)
     {
-        _file = files.Create(Path.Combine(directory, FileNames.Of(FileKind.Table, number)));
+        _output = new TableOutput(files.Create(Path.Combine(directory, FileNames.Of(FileKind.Table, number))));
         _number = number;
         _smallestSequence = smallestSequence;
         _options = options;
@@ -66,7 +59,7 @@ internal sealed class TableWriter : IDisposable
     /// <summary>Bytes of the blocks so far.</summary>
     public long Bytes => Offset;
 
-    private long Offset => _file.Length + _buffered;
+    private long Offset => _output.Length;
 
     public void Add(ReadOnlySpan<byte> key, ulong sequence, RowKind kind, ReadOnlySpan<byte> value)
     {
@@ -108,15 +101,14 @@ internal sealed class TableWriter : IDisposable
             Index = WriteBlock(_index.Finish(), _options.Compression),
             Properties = WriteBlock(Properties(), BlockCompression.None),
         };
-        footer.Write(Reserve(TableFooter.Bytes), Offset);
-        _buffered += TableFooter.Bytes;
-        FlushBuffer();
-        _file.Sync();
+        footer.Write(_output.Reserve(TableFooter.Bytes), Offset);
+        _output.Advance(TableFooter.Bytes);
+        _output.Finish();
 
         return new TableInfo
         {
             Number = _number,
-            FileBytes = _file.Length,
+            FileBytes = _output.Length,
             SmallestSequence = _smallestSequence,
             LargestSequence = _largestSequence,
             SmallestKey = _smallestKey,
@@ -126,10 +118,9 @@ internal sealed class TableWriter : IDisposable
 
     public void Dispose()
     {
-        _buffer.Return();
         _hashes.Return();
         _digests.Return();
-        _file.Dispose();
+        _output.Dispose();
     }
 
     private int BloomBitsPerKey()
@@ -150,24 +141,10 @@ internal sealed class TableWriter : IDisposable
 
     private BlockHandle WriteBlock(ReadOnlySpan<byte> content, BlockCompression compression)
     {
-        var target = Reserve(content.Length + BlockIO.TrailerBytes);
+        var target = _output.Reserve(content.Length + BlockIO.TrailerBytes);
         var handle = new BlockHandle(Offset, BlockIO.Write(target, content, Offset, compression, _options.ZstdLevel));
-        _buffered += handle.TotalBytes;
+        _output.Advance(handle.TotalBytes);
         return handle;
-    }
-
-    /// <summary>Returns space after the buffered bytes. The buffer grows only while it is empty, because growing discards it.</summary>
-    private Span<byte> Reserve(int bytes)
-    {
-        if (_buffered > 0 && _buffered + bytes > BufferBytes)
-            FlushBuffer();
-        return _buffer.Reserve(Math.Max(bytes, BufferBytes)).AsSpan(_buffered, bytes);
-    }
-
-    private void FlushBuffer()
-    {
-        _file.Append(_buffer.Reserve(_buffered));
-        _buffered = 0;
     }
 
     private ReadOnlySpan<byte> Properties()
