@@ -72,6 +72,30 @@ public sealed class ShardedCompactionTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public async Task Small_shards_with_garbage_should_share_a_manifest_edit()
+    {
+        await using var hashed = new HashedStore(HashedStore.Sharded with { TableTargetBytes = 1 << 20 });
+        await hashed.PutAsync(Enumerable.Range(0, 16 * HashedStore.RowsPerFlush), expiresAt: 1);
+        var live = hashed.TableBytes;
+        var mergesBefore = hashed.Store.Statistics.Compaction.Merges;
+        var edits = 0;
+        hashed.Files.OnCall = call =>
+        {
+            if (call.Operation == IoOperation.Append && call.Path.EndsWith(".manifest", StringComparison.Ordinal))
+                Interlocked.Increment(ref edits);
+            return IoFault.None;
+        };
+
+        hashed.ExpiredBefore = 2;
+        hashed.Pass(IdleWatcher.Interval);
+
+        var merges = hashed.Store.Statistics.Compaction.Merges - mergesBefore;
+        Assert.InRange(edits, 1, merges / 4);
+        Assert.InRange(hashed.TableBytes, 0, live / 2);
+        Assert.Equal(16 * HashedStore.RowsPerFlush, hashed.Store.Scan(default, default).Count());
+    }
+
+    [Fact]
     public async Task Dropping_partitions_should_delete_their_files_and_rewrite_only_recent_flushes()
     {
         await using var hashed = new HashedStore();

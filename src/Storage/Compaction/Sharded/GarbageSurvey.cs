@@ -3,11 +3,13 @@ namespace AkkaKv.Storage;
 /// <summary>Chooses the stacks to merge when a store exceeds its garbage limit.</summary>
 /// <remarks>
 /// A survey estimates every stack, so a large store uses its result for several plans. A plan follows each flush, so the garbage can
-/// meanwhile grow by one flush for every <see cref="ShardingOptions.TablesPerStep"/> tables.
+/// meanwhile grow by one flush for every <see cref="ShardingOptions.TablesPerStep"/> tables. Every plan examines all tables
+/// and ends with a manifest edit, so small stacks share one.
 /// </remarks>
 /// <param name="sharding">Provides the limit.</param>
+/// <param name="groupBytes">The size up to which stacks are merged in one plan.</param>
 /// <param name="fits">Whether a stack can be merged without splitting it first.</param>
-internal sealed class GarbageSurvey(ShardingOptions sharding, Func<ShardStack, bool> fits)
+internal sealed class GarbageSurvey(ShardingOptions sharding, long groupBytes, Func<ShardStack, bool> fits)
 {
     /// <summary>The garbage limit while the disk is nearly full, when space matters more than write amplification.</summary>
     private const double LowSpaceLimit = 0.02;
@@ -23,14 +25,14 @@ internal sealed class GarbageSurvey(ShardingOptions sharding, Func<ShardStack, b
     /// <summary>Makes the next plan survey the store again.</summary>
     public void Expire() => _plansLeft = 0;
 
-    /// <summary>Returns the next stack to merge or split, if any.</summary>
-    public ShardStack? Next(List<ShardedTable> tables, CompactionState state, SpaceEstimator space)
+    /// <summary>Returns the next stacks to merge or split, if any. They are in disjoint shards.</summary>
+    public List<ShardStack> Next(List<ShardedTable> tables, CompactionState state, SpaceEstimator space)
     {
         if (--_plansLeft > 0)
         {
-            var stack = TakeChosen(tables, state);
-            if (stack is not null || !_needsFollowUp)
-                return stack;
+            var stacks = TakeChosen(tables, state);
+            if (stacks.Count > 0 || !_needsFollowUp)
+                return stacks;
         }
 
         Survey(tables, state, space);
@@ -58,6 +60,7 @@ internal sealed class GarbageSurvey(ShardingOptions sharding, Func<ShardStack, b
             .Where(candidate => RatioOf(candidate.Estimate) >= limit / 2)
             .OrderByDescending(candidate => fits(candidate.Stack))
             .ThenByDescending(candidate => RatioOf(candidate.Estimate));
+        var bytesLeft = _plansLeft * groupBytes;
         foreach (var (stack, estimate) in candidates)
         {
             if (_chosen.Any(other => other.Shard.Range.Overlaps(stack.Shard.Range)))
@@ -66,7 +69,8 @@ internal sealed class GarbageSurvey(ShardingOptions sharding, Func<ShardStack, b
             _chosen.Enqueue((stack.Shard, stack.Runs[^1].Tables[0].Info.Number));
             excessBytes -= estimate.ReclaimableBytes;
             _needsFollowUp |= !fits(stack);
-            if (excessBytes < 0 || _chosen.Count == _plansLeft)
+            bytesLeft -= Math.Min(stack.Bytes, groupBytes);
+            if (excessBytes < 0 || bytesLeft <= 0)
                 break;
         }
 
@@ -81,17 +85,26 @@ internal sealed class GarbageSurvey(ShardingOptions sharding, Func<ShardStack, b
         return state.IsIdle ? sharding.GarbageLimit / 2 : sharding.GarbageLimit;
     }
 
-    /// <summary>The tables may have changed since the survey, so the stack is built from the current ones.</summary>
-    private ShardStack? TakeChosen(List<ShardedTable> tables, CompactionState state)
+    /// <summary>The tables may have changed since the survey, so the stacks are built from the current ones.</summary>
+    private List<ShardStack> TakeChosen(List<ShardedTable> tables, CompactionState state)
     {
-        while (_chosen.TryDequeue(out var chosen))
+        var stacks = new List<ShardStack>();
+        var bytes = 0L;
+        while (_chosen.TryPeek(out var chosen))
         {
             var stack = ShardStack.OwnedBy(chosen.Shard, tables, state.IsStuck)
                 .Find(stack => stack.Tables.Any(table => table.Info.Number == chosen.OldestTable));
             if (stack is not null)
-                return stack;
+            {
+                bytes += stack.Bytes;
+                if (stacks.Count > 0 && bytes > groupBytes)
+                    break;
+                stacks.Add(stack);
+            }
+
+            _chosen.Dequeue();
         }
 
-        return null;
+        return stacks;
     }
 }

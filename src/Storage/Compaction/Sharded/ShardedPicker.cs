@@ -36,7 +36,9 @@ internal sealed class ShardedPicker(StorageOptions options, ShardingOptions shar
     /// <summary>The bytes that tiering is ahead of the other work.</summary>
     private long _tieringLeadBytes;
 
-    private GarbageSurvey Garbage => field ??= new GarbageSurvey(sharding, Fits);
+    /// <summary>A group of stacks is no larger than a memtable, because a compaction of that size may run even on a full disk.</summary>
+    private GarbageSurvey Garbage =>
+        field ??= new GarbageSurvey(sharding, groupBytes: Math.Min(options.MemtableLimitBytes, options.TableTargetBytes), Fits);
 
     public CompactionPlan Plan(CompactionState state)
     {
@@ -55,14 +57,12 @@ internal sealed class ShardedPicker(StorageOptions options, ShardingOptions shar
 
         if (fullest.Count == 0 || _tieringLeadBytes > 0)
         {
-            var other = state.Manual is { } manual
-                ? PickManual(tables, manual, space)
-                : PickForDrops(tables, state, space) ?? PickForGarbage(tables, state, space) ?? PickUnconverted(tables, state, space);
-            if (other is not null)
+            var others = PickOtherThanTiers(tables, state, space);
+            if (others.Count > 0)
             {
                 if (fullest.Count > 0)
-                    _tieringLeadBytes -= other.InputBytes;
-                return new CompactionPlan([other], Backlog: backlog);
+                    _tieringLeadBytes -= others.Sum(pick => pick.InputBytes);
+                return new CompactionPlan(others, Backlog: backlog);
             }
 
             if (state.Manual is not null)
@@ -92,6 +92,17 @@ internal sealed class ShardedPicker(StorageOptions options, ShardingOptions shar
         return selected;
     }
 
+    private List<CompactionPick> PickOtherThanTiers(List<ShardedTable> tables, CompactionState state, SpaceEstimator space)
+    {
+        if (state.Manual is { } manual)
+            return PickManual(tables, manual, space) is { } next ? [next] : [];
+        if (PickForDrops(tables, state, space) is { } dropped)
+            return [dropped];
+        if (Garbage.Next(tables, state, space) is [_, ..] stacks)
+            return stacks.ConvertAll(stack => MergeOrSplit(stack, space));
+        return PickUnconverted(tables, state, space) is { } unconverted ? [unconverted] : [];
+    }
+
     /// <summary>Rewrites every table that existed at the request, until the rows of that time form a single run.</summary>
     private CompactionPick? PickManual(List<ShardedTable> tables, ManualCompaction manual, SpaceEstimator space)
     {
@@ -114,9 +125,6 @@ internal sealed class ShardedPicker(StorageOptions options, ShardingOptions shar
                 || space.DroppedShareOf(table.Info) >= DroppedShare));
         return table is null ? null : Rewrite(table, space);
     }
-
-    private CompactionPick? PickForGarbage(List<ShardedTable> tables, CompactionState state, SpaceEstimator space) =>
-        Garbage.Next(tables, state, space) is { } stack ? MergeOrSplit(stack, space) : null;
 
     /// <summary>
     /// Rewrites a table from leveled compaction, which aligns it and gives it a summary. A table that lacks only the sample waits until the
