@@ -45,11 +45,14 @@ internal static class BloomFilter
         : throw block.Malformed("the Bloom filter has an invalid length");
 
     /// <summary>False only if no key with this hash was added.</summary>
-    public static bool MayContain(ReadOnlySpan<byte> filter, ulong hash)
+    public static bool MayContain(ReadOnlySpan<byte> filter, ulong hash) => MayContain(filter, ProbesOf(filter), hash);
+
+    /// <summary>For a caller that remembers <see cref="ProbesOf"/>, which saves a cache miss.</summary>
+    public static bool MayContain(ReadOnlySpan<byte> filter, int probes, ulong hash)
     {
         var line = filter.Slice(Line(filter, hash), LineBytes);
         var bits = Mix(hash);
-        for (var probe = filter[^1]; probe > 0; probe--, bits >>= ProbeBits)
+        for (var probe = probes; probe > 0; probe--, bits >>= ProbeBits)
         {
             if ((line[(int)((bits >> 3) & (LineBytes - 1))] & (1 << (int)(bits & 7))) == 0)
                 return false;
@@ -57,6 +60,8 @@ internal static class BloomFilter
 
         return true;
     }
+
+    public static int ProbesOf(ReadOnlySpan<byte> filter) => filter[^1];
 
     private static int Line(ReadOnlySpan<byte> filter, ulong hash) =>
         (int)Math.BigMul(hash, (ulong)(filter.Length / LineBytes), out _) * LineBytes;

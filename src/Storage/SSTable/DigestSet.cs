@@ -9,6 +9,8 @@ internal static class DigestSet
     /// <summary>Smaller rows get no digest, which limits the set to 0.8% of the data.</summary>
     public const int MinimumValueBytes = 1_000;
 
+    private const int DigestsPerCacheLine = 8;
+
     public static ReadOnlySpan<byte> PropertyName => "digests"u8;
 
     /// <summary>Adds the property. Sorts the digests, and converts them to little-endian in place.</summary>
@@ -47,8 +49,7 @@ internal static class DigestSet
 
     public static bool Contains(ReadOnlySpan<byte> digests, ulong digest)
     {
-        var low = 0;
-        var high = CountOf(digests);
+        var (low, high) = Surroundings(digests, digest);
         while (low < high)
         {
             var middle = (low + high) >>> 1;
@@ -59,6 +60,28 @@ internal static class DigestSet
         }
 
         return low < CountOf(digests) && At(digests, low) == digest;
+    }
+
+    /// <summary>A range of indexes such that all earlier digests are smaller than the given one, and no later one is.</summary>
+    /// <remarks>Digests are hashes, so a value predicts its position. A search from there reads far fewer CPU cache lines.</remarks>
+    private static (int Low, int High) Surroundings(ReadOnlySpan<byte> digests, ulong digest)
+    {
+        var count = CountOf(digests);
+        var low = (int)Math.BigMul(digest, (ulong)count, out _);
+        var high = low;
+        for (var step = DigestsPerCacheLine; low > 0 && At(digests, low - 1) >= digest; step *= 2)
+        {
+            high = low - 1;
+            low = Math.Max(0, low - step);
+        }
+
+        for (var step = DigestsPerCacheLine; high < count && At(digests, high) < digest; step *= 2)
+        {
+            low = high + 1;
+            high = Math.Min(count, high + step);
+        }
+
+        return (low, high);
     }
 
     private static ReadOnlySpan<byte> Parse(ReadOnlySpan<byte> payload)
