@@ -35,11 +35,12 @@ public static class RecordCodec
         Write(ref size, vector);
         size.Begin(Wire.Record.SiblingsFieldNumber, version.Length);
 
-        var bytes = new byte[size.Length + version.Length];
+        var bytes = GC.AllocateUninitializedArray<byte>(size.Length + version.Length);
         var output = new WireWriter(bytes);
         Write(ref output, vector);
         output.Begin(Wire.Record.SiblingsFieldNumber, version.Length);
         Write(ref output, writer, vector[writer].Counter, content);
+        Invariant.Assert(output.Length == bytes.Length);
         return bytes;
     }
 

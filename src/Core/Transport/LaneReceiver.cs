@@ -56,7 +56,8 @@ internal sealed class LaneReceiver
         var kind = (MessageKind)BinaryPrimitives.ReadUInt16LittleEndian(
             _bytes.AsSpan(_from + LaneConnection.HeaderBytes - LaneConnection.KindBytes));
         // A copy, because decoded values refer to it and may outlive the buffer.
-        var body = _bytes.AsSpan(_from + LaneConnection.HeaderBytes, length - LaneConnection.KindBytes).ToArray();
+        var body = GC.AllocateUninitializedArray<byte>(length - LaneConnection.KindBytes);
+        _bytes.AsSpan(_from + LaneConnection.HeaderBytes, body.Length).CopyTo(body);
         _from += _needed;
         _needed = LaneConnection.HeaderBytes;
         return ProtocolCodec.Decode(kind, body);

@@ -100,7 +100,7 @@ internal sealed class Memtable : RefCounted
             return false;
         }
 
-        row = new FoundRow(SkipListNode.Sequence(node), SkipListNode.Kind(node), SkipListNode.Value(node).ToArray());
+        row = FoundRow.Copy(SkipListNode.Sequence(node), SkipListNode.Kind(node), SkipListNode.Value(node));
         return true;
     }
 

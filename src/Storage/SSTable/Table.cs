@@ -306,7 +306,7 @@ internal sealed class Table : RefCounted
             }
 
             var (sequence, kind) = TableRow.ReadTag(payload, Info.SmallestSequence, out var valueStart);
-            row = new FoundRow(sequence, kind, payload[valueStart..].ToArray());
+            row = FoundRow.Copy(sequence, kind, payload[valueStart..]);
             return true;
         }
         catch (InvalidDataException error)
