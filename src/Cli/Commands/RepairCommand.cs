@@ -39,17 +39,9 @@ internal static class RepairCommand
     {
         // A 503 response that lists jobs means that some of them were unreachable.
         var hasJobs = response.IsSuccess || response.Status == HttpStatusCode.ServiceUnavailable;
-        return hasJobs && AdminQuery.Read<RepairResponse>(response) is { Partitions: > 0 } status ? status : throw Refusal(response);
-    }
-
-    private static CliException Refusal(KvResponse response)
-    {
-        const string Setting = "akkakv.repair-jobs.enabled";
-        const string NextStep = $"Set {Setting} = on on every node to enable them. Pairwise anti-entropy runs either way.";
-        var refusal = AdminQuery.Refusal(response);
-        return refusal.Message.Contains(Setting, StringComparison.Ordinal)
-            ? new CliException(refusal.ExitCode, refusal.Message, NextStep, refusal.Error)
-            : refusal;
+        return hasJobs && AdminQuery.Read<RepairResponse>(response) is { Partitions: > 0 } status
+            ? status
+            : throw AdminQuery.Refusal(response);
     }
 
     private static void Print(RepairResponse status, IAnsiConsole console)

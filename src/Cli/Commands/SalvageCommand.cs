@@ -43,7 +43,7 @@ internal static class SalvageCommand
         {
             await export.RunAsync(WriteSalvage.ReadAsync(LocalFileSystem.Instance, path), cancellationToken);
         }
-        catch (IOException locked) when (locked.Message.Contains("LOCK", StringComparison.Ordinal))
+        catch (IOException error) when (FileLocks.IsHeld(error))
         {
             throw new CliException(
                 ExitCode.Failed, $"A running node is using {Paths.Short(path)}.", "Name its subdirectory aside-1, or stop it.", "InUse");

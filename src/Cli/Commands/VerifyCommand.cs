@@ -61,7 +61,7 @@ internal static partial class VerifyCommand
         {
             return Verdict.Of(path, LocalFileSystem.Instance, cancellationToken);
         }
-        catch (IOException locked) when (locked.Message.Contains("LOCK", StringComparison.Ordinal))
+        catch (IOException error) when (FileLocks.IsHeld(error))
         {
             throw new CliException(ExitCode.Failed, $"A running node is using {Paths.Short(path)}.", "Stop it first.", "InUse");
         }

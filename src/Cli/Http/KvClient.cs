@@ -121,7 +121,8 @@ internal sealed class KvClient : IDisposable
                     continue;
             }
 
-            if (!isUncertain && attempt.Response?.NeedsAnotherWriter() == true)
+            // The replicas that are down may be those of the writer's receipt. Another writer has its receipt elsewhere.
+            if (!isUncertain && request.IsTransaction && attempt.Response?.Error.Error == nameof(NotEnoughReplicas))
                 request = request with { WriteId = new WriteIdSource().NextStamp() };
 
             if (request.IsLongRunning && attempt.Outcome == AttemptOutcome.Unknown && extensions < ExtensionLimit)

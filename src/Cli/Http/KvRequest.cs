@@ -18,6 +18,8 @@ internal sealed record KvRequest
     /// <summary>True for an administrative request that can change the cluster.</summary>
     public bool IsAdminChange => Method == HttpMethod.Post && Target.StartsWith("/cluster/", StringComparison.Ordinal);
 
+    public bool IsTransaction { get; private init; }
+
     /// <summary>Path and query, already percent-encoded.</summary>
     public required string Target { get; init; }
 
@@ -126,6 +128,7 @@ internal sealed record KvRequest
     {
         Method = HttpMethod.Post,
         Target = "/kv:txn",
+        IsTransaction = true,
         Body = json,
         ContentType = "application/json",
         WriteId = WriteIds.NextStamp(),

@@ -81,10 +81,6 @@ internal sealed record KvResponse
         : ulong.TryParse(error.Stamp, CultureInfo.InvariantCulture, out var stamp) ? stamp
         : 0;
 
-    /// <summary>True if a transaction has failed only because the replicas of its write ID's receipt are down.</summary>
-    public bool NeedsAnotherWriter() => ReadError() is { Error: nameof(Protocol.NotEnoughReplicas) } error
-        && error.Message.Contains("use a new write ID", StringComparison.Ordinal);
-
     /// <summary>Why the node cannot list keys in key order; null if this response has another meaning.</summary>
     public string? WhyUnordered() => IsSuccess ? null : ReadError() switch
     {

@@ -67,7 +67,7 @@ internal sealed class BulkPut(IAkkaKvClient client)
         if (batch.Writes.IsEmpty) return;
         foreach (var (reply, retry) in await WriteSender.SendAllAsync(client, batch, cancellationToken).ConfigureAwait(false))
         {
-            if (reply is StaleWrite or RequestFailure { IsTransient: true })
+            if (reply is StaleWrite || (reply is RequestFailure transient && RetryRule.Job.Retries(transient)))
                 await RetryingRequest.WriteAsync(client, retry, cancellationToken).ConfigureAwait(false);
             else if (reply is RequestFailure failure)
                 throw RequestBuilder.ExceptionOf(failure, retry);

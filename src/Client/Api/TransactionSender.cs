@@ -27,7 +27,7 @@ internal sealed class TransactionSender(Func<Transact, CancellationToken, Task<C
         {
             var (reply, id) = await SendAsWriterAsync(request, _writers.Take(default), cancellationToken).ConfigureAwait(false);
             // Such a writer is not reused.
-            var lacksReceipt = reply is NotEnoughReplicas { Cause: NotEnoughReplicas.UnavailableReceipt };
+            var lacksReceipt = reply is NotEnoughReplicas { CauseCode: CauseCode.UnavailableReceipt };
             if (!lacksReceipt) _writers.Complete(default, id, reply);
             if (!lacksReceipt || writers == WriterLimit) return (reply, request with { WriteId = id.AsRetry() });
         }

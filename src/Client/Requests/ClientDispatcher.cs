@@ -26,11 +26,7 @@ internal sealed class ClientDispatcher
 {
     /// <summary>How long other links are preferred after one has failed or is not ready.</summary>
     private const int AvoidMilliseconds = 500;
-    private const double RetriesPerSuccess = 0.1;
 
-    /// <summary>Keeps retries from multiplying the load on an overloaded cluster. Successful requests also refill it.</summary>
-    public static readonly TokenBucket RetryBudget = new(Burst: 1_000, IntervalMilliseconds: 100);
-    private static readonly Backoff RetryBackoff = new(30, 750, Jitter: 2.0 / 3);
     private static readonly BadRequest LargeTransactionsUnsupported = new(
         "The node that the request was routed to runs an earlier release, which limits a transaction to 1,000 keys or operations and "
         + "4 MiB. Nothing was changed. Upgrade every node, or split the transaction.");
@@ -51,11 +47,11 @@ internal sealed class ClientDispatcher
     private readonly SilenceDetector<LaneLink> _silence;
     private readonly EarlyHedges _earlyHedges;
     private readonly KeyWindows _keyWindows;
+    private readonly RetryBudget _retryBudget = new();
     private readonly long _responseLimit;
 
     /// <summary>No request reaches its deadline or its response limit before this time.</summary>
     private long _nextCheckAt = long.MaxValue;
-    private double _retryBudgetFullAt;
     private long _endedCount;
     private int _inFlight;
     private ulong _lastNumber;
@@ -328,7 +324,7 @@ internal sealed class ClientDispatcher
 
         if (reply is not RequestFailure failure)
         {
-            RetryBudget.Refund(ref _retryBudgetFullAt, RetriesPerSuccess);
+            _retryBudget.OnSucceeded();
             _earlyHedges.OnSucceeded(request);
             End(request, reply);
             return;
@@ -351,12 +347,11 @@ internal sealed class ClientDispatcher
             return;
         }
 
-        var wait = BackOffOf(request);
+        var pause = RetryRule.Client.PauseAfter(failure, request.BackoffCount, request.Deadline - now, _random.NextDouble());
         if (failure is Overloaded { IsForOneKey: false }) _silence.Overloaded(now);
-        var isForCaller = failure is RequestTimeout or DiskFull or NotEnoughReplicas { Cause: NotEnoughReplicas.UnavailableReceipt }
-            || (!MayOutlastByFailover(failure) && request.ConfirmsOutage(failure));
-        if (!failure.IsTransient || isForCaller || now + wait >= request.Deadline
-            || (failure is Overloaded { IsForOneKey: false } && !MayRetryOverload(link, now)))
+        var isOutageConfirmed = !MayOutlastByFailover(failure) && request.ConfirmsOutage(failure);
+        if (pause is not { } wait || isOutageConfirmed
+            || (RetryRule.Classify(failure) == FailureClass.Overload && !MayRetryOverload(link, now)))
         {
             if (request is { IsUncertain: true, Hedged: not null } && failure.Outcome == AttemptOutcome.NotApplied) WithdrawHedge(request);
             else End(request, WriteRetries.Report(failure, request.IsUncertain));
@@ -382,9 +377,9 @@ internal sealed class ClientDispatcher
 
     /// <summary>A request beyond the window will wait for it, so its retry adds no load.</summary>
     private bool MayRetryOverload(NodeLink link, long now) =>
-        link.Window.IsExceededBy(link.RequestsInFlight) || RetryBudget.TryTake(ref _retryBudgetFullAt, now);
+        link.Window.IsExceededBy(link.RequestsInFlight) || _retryBudget.TryTake(now);
 
-    private long BackOffOf(PendingRequest request) => RetryBackoff.Milliseconds(request.BackoffCount, _random.NextDouble());
+    private long BackOffOf(PendingRequest request) => RetryRule.Client.Backoff.Milliseconds(request.BackoffCount, _random.NextDouble());
 
     private void RetryAt(PendingRequest request, long time)
     {

@@ -149,8 +149,7 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
     /// keeps waiting for its outcome.
     /// </summary>
     public bool ConfirmsOutage(RequestFailure failure) =>
-        failure is NotEnoughReplicas few && few.Cause.Contains(NotEnoughReplicas.DownNodes, StringComparison.Ordinal)
-        && !IsUncertain && ++_outageReports >= OutageReportLimit;
+        RetryRule.Classify(failure) == FailureClass.Outage && !IsUncertain && ++_outageReports >= OutageReportLimit;
 
     /// <summary>Gives a rejected write a later ID. False if the caller set the ID, or an earlier attempt may have taken effect.</summary>
     public bool TryRestamp(StaleWrite stale)

@@ -29,7 +29,8 @@ internal static class ReplyAnnotations
     public static ClientReply WithKey(ClientReply reply, ReadOnlyMemory<byte> key) =>
         key.Length > KeyLimits.MaximumBytes ? reply : reply with { Key = key };
 
-    private static IClientRequest? RetryOf(IClientRequest request) => request switch
+    /// <summary>The write to send after a timeout; null for a read, and for a write without an ID.</summary>
+    public static IClientRequest? RetryOf(IClientRequest request) => request switch
     {
         WriteRequest { WriteId: not null } write => AsRetry(write),
         Transact { WriteId: { } id, IsReadOnly: false } transaction => transaction with { WriteId = id.AsRetry() },

@@ -86,8 +86,7 @@ internal sealed class RequestSender(ClientLoop loop, ClientSettings settings)
         var reply = await loop.SendAsync<ClientReply>(
             MessageKind.ListKeys, ProtocolCodec.Encode(list), token, list.Timeout, throws: false, cancellationToken, span)
             .ConfigureAwait(false);
-        // Older releases have no error code for an unknown message. They name its kind by number.
-        return reply is BadRequest rejected && rejected.Reason.Contains($"kind {(int)MessageKind.ListKeys}", StringComparison.Ordinal)
+        return LegacyErrors.IsUnknownKind(reply, MessageKind.ListKeys)
             ? new IndexNotReady("the node that received the request runs an older release")
             : reply!;
     }
@@ -104,7 +103,7 @@ internal sealed class RequestSender(ClientLoop loop, ClientSettings settings)
         // Both requests of a reservation must reach the same node.
         var token = Token.Of(request.Reservation == Guid.Empty ? request.Keys.FirstOrDefault().Span : request.Reservation.ToByteArray());
         var reply = await loop.SendAsync(request, token, span, cancellationToken).ConfigureAwait(false);
-        return reply is BadRequest rejected && rejected.Reason.Contains($"kind {(int)MessageKind.Transact}", StringComparison.Ordinal)
+        return LegacyErrors.IsUnknownKind(reply, MessageKind.Transact)
             ? new BadRequest("The node that received the request runs a release without transactions. Upgrade every node.")
             : reply!;
     }

@@ -48,9 +48,7 @@ internal sealed class WatchSender(ClientLoop loop, HttpTransport? http)
 
     private ClientReply Checked(ClientReply reply) => reply switch
     {
-        // Older releases have no error code for an unknown message. They name its kind by number.
-        BadRequest rejected when rejected.Reason.Contains($"kind {(int)MessageKind.WatchKeys}", StringComparison.Ordinal) =>
-            new WatchUnsupported($"the node at {_previous?.Address}"),
+        _ when LegacyErrors.IsUnknownKind(reply, MessageKind.WatchKeys) => new WatchUnsupported($"the node at {_previous?.Address}"),
         WatchBatch or RequestFailure => reply,
         _ => new NotReady($"it responded to a watch with a {reply.GetType().Name}"),
     };

@@ -15,6 +15,8 @@ internal static class FailureCodec
             Text = f.DataCenter,
             Level = f.Level.Code,
             Version = f.Cause,
+            CauseCode = (uint)f.CauseCode,
+            Outage = f.Outage,
         },
         RequestTimeout f => new()
         {
@@ -24,6 +26,7 @@ internal static class FailureCodec
             Text = f.DataCenter,
             Level = f.Level.Code,
             Version = f.Cause,
+            CauseCode = (uint)f.CauseCode,
             IsOverdue = f.IsOverdue,
         },
         Overloaded f => new() { Kind = Kind.Overloaded, First = (long)f.RetryAfter.TotalMilliseconds, Second = (long)f.Reason },
@@ -32,7 +35,7 @@ internal static class FailureCodec
         TooManySiblings f => new() { Kind = Kind.TooManySiblings, First = f.Siblings },
         StaleRing f => new() { Kind = Kind.StaleRing, First = f.RingEpoch },
         BadContext f => new() { Kind = Kind.BadContext, Text = f.Reason },
-        BadRequest f => new() { Kind = Kind.BadRequest, Text = f.Reason },
+        BadRequest f => new() { Kind = Kind.BadRequest, Text = f.Reason, CauseCode = (uint)f.CauseCode },
         // Access failures refine older kinds, because released clients retry every kind that they do not know.
         Unauthorized f => new() { Kind = Kind.BadRequest, Text = f.Reason, First = 1 },
         Forbidden f => new() { Kind = Kind.BadRequest, Text = f.Reason, First = 2 },
@@ -72,12 +75,15 @@ internal static class FailureCodec
             DataCenter = wire.Text,
             Level = new Consistency(wire.Level),
             Cause = wire.Version,
+            CauseCode = CauseCodeOf(wire, wire.Version),
+            Outage = wire.Outage.Length > 0 ? wire.Outage : LegacyErrors.OutageIn(wire.Version),
         },
         Kind.Timeout => new RequestTimeout((int)wire.First, (int)wire.Second)
         {
             DataCenter = wire.Text,
             Level = new Consistency(wire.Level),
             Cause = wire.Version,
+            CauseCode = CauseCodeOf(wire, wire.Version),
             IsOverdue = wire.IsOverdue,
         },
         Kind.Overloaded when wire.Second == 1 => new TooManyLogins(TimeSpan.FromMilliseconds(wire.First)),
@@ -90,7 +96,7 @@ internal static class FailureCodec
         Kind.BadContext => new BadContext(wire.Text),
         Kind.BadRequest when wire.First == 1 => new Unauthorized(wire.Text),
         Kind.BadRequest when wire.First == 2 => new Forbidden(wire.Text),
-        Kind.BadRequest => new BadRequest(wire.Text),
+        Kind.BadRequest => new BadRequest(wire.Text) { CauseCode = CauseCodeOf(wire, wire.Text) },
         Kind.PreconditionFailed => new PreconditionFailed(wire.Text, wire.Version) { IsRecorded = wire.First == 1 },
         Kind.VersionMismatch => new VersionMismatch(wire.Text, wire.Version) { IsRecorded = wire.First == 1 },
         Kind.NotReady when wire.First == 1 => new DiskFull(wire.Version),
@@ -114,4 +120,7 @@ internal static class FailureCodec
         // A failure added by a newer release. Its meaning is unknown, but the caller must learn that the request failed.
         _ => new NotReady($"it returned failure kind {(int)wire.Kind}, which this release does not recognize"),
     };
+
+    private static CauseCode CauseCodeOf(Wire.Failure wire, string cause) =>
+        wire.CauseCode != 0 ? (CauseCode)wire.CauseCode : LegacyErrors.CodeOf(cause);
 }

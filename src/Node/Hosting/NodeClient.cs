@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using AkkaKv.Protocol;
 
@@ -7,7 +6,7 @@ namespace AkkaKv.Node;
 /// <summary>The client for the application that hosts a node. It sends requests directly to the node's router, without a socket.</summary>
 internal sealed class NodeClient(NodeParts node) : IAkkaKvClient
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+    private readonly RetryBudget _budget = new();
 
     /// <inheritdoc/>
     public AkkaKvOptions Options { get; } = new AkkaKvOptions { Timeout = node.Context.Settings.RequestTimeout }.Connected();
@@ -18,28 +17,36 @@ internal sealed class NodeClient(NodeParts node) : IAkkaKvClient
     {
         ArgumentNullException.ThrowIfNull(request);
         if ((request as MultiRequest)?.Fault() is { } error) return error;
-        return RetryableSender.LacksWriteId(request)
-            ? await RetryableSender.SendAsync(this, request, cancellationToken).ConfigureAwait(false)
-            : ReplyAnnotations.Add(await RetryAsync(request, cancellationToken).ConfigureAwait(false), request);
+        if (RetryableSender.LacksWriteId(request))
+            return await RetryableSender.SendAsync(this, request, cancellationToken).ConfigureAwait(false);
+
+        var retries = new RetryLoop(RetryRule.Embedded, Options.TimeProvider) { Budget = _budget };
+        var timeout = request.Timeout ?? Options.Timeout;
+        var reply = await RetryAsync(AskAsync, request, timeout, retries, cancellationToken).ConfigureAwait(false);
+        return ReplyAnnotations.Add(reply, request);
     }
 
-    private async Task<ClientReply> RetryAsync(IClientRequest request, CancellationToken cancellationToken)
+    /// <summary>Sends a request until it has a result or its timeout is near.</summary>
+    internal static async Task<ClientReply> RetryAsync(
+        Func<IProtocolMessage, TimeSpan, Task<ClientReply>> ask, IClientRequest request, TimeSpan timeout, RetryLoop retries,
+        CancellationToken cancellationToken)
     {
-        var (watch, timeout) = (Stopwatch.StartNew(), request.Timeout ?? Options.Timeout);
+        var left = timeout;
         var isUncertain = false;
         while (true)
         {
-            var left = timeout - watch.Elapsed;
-            var reply = await AskAsync(MessageGate.Within(request, left), left).WaitAsync(cancellationToken).ConfigureAwait(false);
+            var reply = await ask(MessageGate.Within(request, left), left).WaitAsync(cancellationToken).ConfigureAwait(false);
             // The router retries the writes of a batch itself.
             if (reply is RequestTimeout && request is MultiPut) return reply;
-            var mayRetry = reply is RequestFailure { IsTransient: true, IsOutage: false };
-            if (!mayRetry || timeout - watch.Elapsed < 2 * Pause) return WriteRetries.Report(reply, isUncertain);
-            await Task.Delay(Pause, cancellationToken).ConfigureAwait(false);
-            if (reply is RequestTimeout && request is WriteRequest write)
-                (isUncertain, request) = (true, WriteRetries.NextAttempt(write, reply));
-            if (reply is RequestTimeout && request is Transact { IsReadOnly: false, WriteId: { } id } uncertain)
-                (isUncertain, request) = (true, uncertain with { WriteId = id.AsRetry() });
+            if (!await retries.TryWaitAsync(reply, timeout, cancellationToken).ConfigureAwait(false))
+                return WriteRetries.Report(reply, isUncertain);
+
+            left = retries.Left(timeout);
+            if (reply is RequestTimeout && ReplyAnnotations.RetryOf(request) is { } retry)
+            {
+                isUncertain = true;
+                request = retry;
+            }
         }
     }
 

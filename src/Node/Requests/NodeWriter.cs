@@ -8,7 +8,8 @@ internal sealed class NodeWriter(TimeProvider time, Func<Guid> newId)
     private WriteIdSource _source = new(newId()) { Time = time };
 
     /// <summary>If the node's clock was set back after it stamped a request, the request only needs a new stamp.</summary>
-    public static RequestFailure Interpret(RequestFailure failure) => failure == RegisterWriters.StampAhead ? new StaleWrite(0) : failure;
+    public static RequestFailure Interpret(RequestFailure failure) =>
+        failure.CauseCode == CauseCode.StampAhead ? new StaleWrite(0) : failure;
 
     /// <param name="above">A stamp that this and all later IDs must exceed.</param>
     public WriteId Next(ulong above = 0)

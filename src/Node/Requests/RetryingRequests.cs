@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>The rule by which a node's own clients resend a request: Redis commands, and the steps of transactions.</summary>
+/// <summary>Resends the requests of Redis commands and the steps of transactions, as <see cref="RetryRule.Node"/> decides.</summary>
 /// <remarks>
 /// A request is resent after a brief failure, such as a ring change or the loss of a peer, until its deadline. A write that may have taken
 /// effect is resent only as a retry with the same write ID, and is never reported as rejected (<see cref="WriteRetries"/>). Deadlines are
@@ -12,8 +12,6 @@ internal static class RetryingRequests
 {
     /// <summary>The least time that a commit gets, even past its deadline. Cutting it short would leave its outcome unknown.</summary>
     private const int FinishMilliseconds = 500;
-
-    private static readonly Backoff _backoff = new(4, 128);
 
     extension(IClusterClient cluster)
     {
@@ -35,7 +33,8 @@ internal static class RetryingRequests
             cluster.Down is { IsEmpty: false } down && down.CostMajority(cluster.Ring, Token.Of(key.Span));
 
         /// <summary>Waits for 4 to 128 ms, depending on the number of earlier failures.</summary>
-        public ValueTask BackOffAsync(int earlierFailures) => cluster.DelayAsync((int)_backoff.Milliseconds(earlierFailures));
+        public ValueTask BackOffAsync(int earlierFailures) =>
+            cluster.DelayAsync((int)RetryRule.Node.Backoff.Milliseconds(earlierFailures));
 
         /// <summary>Resends a request for up to the request timeout.</summary>
         public ValueTask<ClientReply> SendWithRetriesAsync(IProtocolMessage request) =>
@@ -96,7 +95,7 @@ internal static class RetryingRequests
 
     /// <summary>A write without an ID could be applied twice.</summary>
     private static bool MayResend(IProtocolMessage request, RequestFailure failure) =>
-        failure is { IsTransient: true, IsOutage: false } && !(failure is RequestTimeout && request is WriteRequest { WriteId: null });
+        RetryRule.Node.Retries(failure) && !(failure is RequestTimeout && request is WriteRequest { WriteId: null });
 
     /// <summary>Only a strong key recognizes a retry. After a rule change, it could be applied a second time.</summary>
     private static bool HasLostItsRegister(IProtocolMessage request, Ring? ring) =>

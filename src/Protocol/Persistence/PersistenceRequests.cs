@@ -12,8 +12,6 @@ namespace AkkaKv.Protocol;
 internal sealed class PersistenceRequests(
     IKeyValueStore store, PersistenceSettings settings, WriteIdSource writeIds, TimeProvider time, Func<double> chance)
 {
-    private static readonly Backoff RetryBackoff = new(20, 640);
-
     private readonly WriterPool _writers = new(writeIds);
 
     /// <summary>True if R equals W. A value that a read finds on all replicas that it contacts then has a write quorum.</summary>
@@ -49,7 +47,7 @@ internal sealed class PersistenceRequests(
         var whole = ImmutableArray.CreateBuilder<ClientReply>(keys.Count);
         for (var index = 0; index < keys.Count; index++)
         {
-            whole.Add(replies[index] is RequestFailure failure && (failure.IsTransient || failure is AnswerTooLarge)
+            whole.Add(replies[index] is RequestFailure failure && (RetryRule.Persistence.Retries(failure) || failure is AnswerTooLarge)
                 ? await GetAsync(keys[index], operation).ConfigureAwait(false)
                 : replies[index]);
         }
@@ -158,7 +156,7 @@ internal sealed class PersistenceRequests(
 
     /// <summary>Waits with exponential backoff and jitter.</summary>
     public Task PauseAsync(int attempt, PersistenceOperation operation) =>
-        Task.Delay(TimeSpan.FromMilliseconds(RetryBackoff.Milliseconds(attempt, chance())), time, operation.Cancelled);
+        WaitAsync(TimeSpan.FromMilliseconds(RetryRule.Persistence.Backoff.Milliseconds(attempt, chance())), operation.Cancelled);
 
     private async Task<ClientReply> WriteAsync(WriteRequest write, PersistenceOperation operation)
     {
@@ -184,7 +182,7 @@ internal sealed class PersistenceRequests(
 
                 // A key that has just become strong may never accept this ID. It rejects a new write whose context is outdated, so the
                 // write still takes effect at most once.
-                isRetry = result is not RequestTimeout { Cause: RequestTimeout.ExpiredWriteId };
+                isRetry = result is not RequestTimeout { CauseCode: CauseCode.ExpiredWriteId };
                 if (!isRetry) id = _writers.Take(key);
                 return result;
             }
@@ -196,12 +194,11 @@ internal sealed class PersistenceRequests(
     /// <summary>Retries a request until its response is final or the deadline is near. Returns the last response.</summary>
     private async Task<ClientReply> RetryAsync(Func<TimeSpan, Task<ClientReply>> send, PersistenceOperation operation)
     {
-        for (var attempt = 0; ; attempt++)
+        var retries = new RetryLoop(RetryRule.Persistence, time, operation.Start) { Chance = chance };
+        while (true)
         {
             var reply = await send(Least(settings.RequestTimeout, Left(operation))).ConfigureAwait(false);
-            if (reply is not RequestFailure { IsTransient: true } || Left(operation).TotalMilliseconds < 2 * RetryBackoff.LimitMilliseconds)
-                return reply;
-            await PauseAsync(attempt, operation).ConfigureAwait(false);
+            if (!await retries.TryWaitAsync(reply, settings.Timeout, operation.Cancelled).ConfigureAwait(false)) return reply;
         }
     }
 

@@ -169,7 +169,7 @@ public class ClientDispatcherTests
     public void Outage_should_be_reported_before_the_timeout_when_other_nodes_confirm_it()
     {
         var nodes = FakeNodes.Linked(Options, A, B);
-        var outage = new NotEnoughReplicas(2, 1) { Cause = $"{NotEnoughReplicas.DownNodes}n4, n5." };
+        var outage = new NotEnoughReplicas(2, 1) { Outage = "n4 and n5 are down." };
         var put = nodes.Put(0, 2);
         foreach (var node in new[] { A, B, A })
         {
@@ -186,7 +186,7 @@ public class ClientDispatcherTests
     public void Overload_should_be_reported_immediately_when_the_retry_budget_is_spent()
     {
         var nodes = FakeNodes.Linked(Options, A, B);
-        for (var count = 0; count < ClientDispatcher.RetryBudget.Burst; count++)
+        for (var count = 0; count < RetryBudget.Burst; count++)
         {
             var tried = nodes.Put(0, 2);
             nodes.Respond(nodes.Next<Put>(), new Overloaded(TimeSpan.Zero));

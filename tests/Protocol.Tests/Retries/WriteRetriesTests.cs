@@ -45,7 +45,7 @@ public sealed class WriteRetriesTests
     [InlineData("outdated", false)]
     public async Task Journal_should_send_a_new_write_if_the_key_cannot_know_the_result_of_the_first(string third, bool isPut)
     {
-        var expired = new RequestTimeout(0, 0) { Cause = RequestTimeout.ExpiredWriteId };
+        var expired = RequestTimeout.OfExpiredWriteId();
         await using var client = new ScriptedClient(Replies["timeout"], expired, Replies[third]);
 
         Assert.Equal(isPut, await PutRowAsync(client));

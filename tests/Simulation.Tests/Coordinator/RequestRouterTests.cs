@@ -449,10 +449,10 @@ public sealed class RequestRouterTests : IRequestRouterPort<int>
     }
 
     [Theory]
-    [InlineData(StartingOwners.WindowMilliseconds, 0, "")]
-    [InlineData(0, 2, "")]
-    [InlineData(0, 0, RegisterTally.ReadOnlyCause)]
-    public void Strong_write_should_be_rejected_at_once_if_new_owners_would_not_help(long ringAge, int lostOwners, string cause)
+    [InlineData(StartingOwners.WindowMilliseconds, 0, false)]
+    [InlineData(0, 2, false)]
+    [InlineData(0, 0, true)]
+    public void Strong_write_should_be_rejected_at_once_if_new_owners_would_not_help(long ringAge, int lostOwners, bool isReadOnly)
     {
         var key = JoinUnreachableOwners();
         var partition = _router.Ring!.PartitionOf(Token.Of(System.Text.Encoding.UTF8.GetBytes(key)));
@@ -460,7 +460,7 @@ public sealed class RequestRouterTests : IRequestRouterPort<int>
         Wait(ringAge);
 
         _router.Accept(new Put(key, "v"), 1, remaining: null);
-        RejectEveryAttempt(cause);
+        RejectEveryAttempt(isReadOnly ? CauseCode.ReadOnlyReplica : CauseCode.None);
 
         Assert.IsType<NotEnoughReplicas>(_replies[1]);
     }
@@ -477,10 +477,10 @@ public sealed class RequestRouterTests : IRequestRouterPort<int>
             ring.WriteOwnerIdsOf(ring.PartitionOf(Token.Of(System.Text.Encoding.UTF8.GetBytes(key)))).Count(_lost.Contains) >= 2);
     }
 
-    private void RejectEveryAttempt(string cause = "")
+    private void RejectEveryAttempt(CauseCode cause = CauseCode.None)
     {
         while (_sent.TryPeek(out var attempt))
-            Answer(attempt.Target, new NotEnoughReplicas(2, 1) { Level = Consistency.Quorum, Cause = cause });
+            Answer(attempt.Target, new NotEnoughReplicas(2, 1) { Level = Consistency.Quorum, CauseCode = cause });
     }
 
     private (ulong Number, WriteId? Id) PutAtHungOwner()

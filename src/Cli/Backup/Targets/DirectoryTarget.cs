@@ -95,7 +95,7 @@ internal sealed class DirectoryTarget(string path, IFileSync? sync = null) : IBa
         {
             return new FileLock(OpenPrivate(PathOf("lock"), FileMode.OpenOrCreate));
         }
-        catch (IOException e) when (IsSharingViolation(e))
+        catch (IOException e) when (FileLocks.IsHeld(e))
         {
             throw new CliException(
                 ExitCode.Unavailable, $"Another backup is writing to {_root}.", "Wait for it to finish.", "TargetLocked");
@@ -105,9 +105,6 @@ internal sealed class DirectoryTarget(string path, IFileSync? sync = null) : IBa
     public void Dispose()
     {
     }
-
-    /// <summary>EWOULDBLOCK on Linux and macOS, or ERROR_SHARING_VIOLATION on Windows.</summary>
-    private static bool IsSharingViolation(IOException e) => e.HResult is 11 or 35 or SharingRetry.SharingViolation;
 
     private static FileStream OpenPrivate(string path, FileMode mode) =>
         PrivateFile.Create(path, new FileStreamOptions { Mode = mode, Access = FileAccess.Write, Share = FileShare.None, BufferSize = 0 });

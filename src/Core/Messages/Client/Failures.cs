@@ -24,6 +24,9 @@ public abstract record RequestFailure : ClientReply
     /// <summary>Replaces the message of <see cref="NotReady"/> or <see cref="Overloaded"/> if a client is its source.</summary>
     internal string? ClientMessage { get; init; }
 
+    /// <summary>Code decides by this field, and never by the text of a failure.</summary>
+    internal CauseCode CauseCode { get; init; }
+
     /// <summary>True if the key's replicas are known to be down or full. A node does not retry such a failure.</summary>
     internal bool IsOutage => this is NotEnoughReplicas { Outage.Length: > 0 } or DiskFull;
 
@@ -41,10 +44,9 @@ public abstract record RequestFailure : ClientReply
 /// <param name="Reachable">The number of reachable replicas in that data center.</param>
 public sealed record NotEnoughReplicas(int Required, int Reachable) : RequestFailure
 {
-    /// <summary>The <see cref="Cause"/> of a transaction that would succeed with a write ID of another writer.</summary>
+    // Earlier releases recognize these three texts, so they must not change.
+    internal const string ReadOnlyReplica = "A replica is read-only, which usually means that its disk is full.";
     internal const string UnavailableReceipt = "The replicas that store the result of this write ID are down, so use a new write ID.";
-
-    /// <summary>Begins the <see cref="Outage"/>. Clients recognize it in the <see cref="Cause"/>.</summary>
     internal const string DownNodes = "These nodes are down or unreachable: ";
 
     /// <summary>The requested consistency level.</summary>
@@ -56,7 +58,7 @@ public sealed record NotEnoughReplicas(int Required, int Reachable) : RequestFai
     /// <summary>The known cause, as a sentence; empty if unknown.</summary>
     public string Cause { get; init; } = "";
 
-    /// <summary>The sentence of <see cref="Cause"/> that names the nodes of an outage; otherwise empty. It is not serialized.</summary>
+    /// <summary>The sentence of <see cref="Cause"/> that names the nodes of an outage; otherwise empty.</summary>
     internal string Outage { get; init; } = "";
 
     /// <inheritdoc/>
@@ -74,10 +76,8 @@ public sealed record NotEnoughReplicas(int Required, int Reachable) : RequestFai
 /// <param name="Required">W or R for the data center with the most missing responses.</param>
 public sealed record RequestTimeout(int Acks, int Required) : RequestFailure
 {
-    /// <summary>A <see cref="Cause"/> for which every further retry fails in the same way.</summary>
+    // Earlier releases recognize these two texts, so they must not change.
     internal const string ExpiredWriteId = "The write ID is too old for the cluster to know the result.";
-
-    /// <summary>Like <see cref="ExpiredWriteId"/>, a <see cref="Cause"/> that further retries do not resolve.</summary>
     internal const string RestoredKeys = "The transaction has committed, but a restore may have replaced its writes.";
 
     private readonly Annotation<IClientRequest> _retry;
@@ -106,9 +106,16 @@ public sealed record RequestTimeout(int Acks, int Required) : RequestFailure
         (Cause.Length > 0 ? Cause
             : Required == 0 ? "The outcome of the request is unknown."
             : Text($"{Acks} of {Required} required replicas{Level.In(DataCenter)} responded in time."))
-        + (Cause is ExpiredWriteId or RestoredKeys
+        + (IsUnresolvable
             ? " A write may have taken effect: read the keys instead of retrying."
             : " A read is safe to repeat. A write may have taken effect: resend it with the same write ID, marked as a retry.");
+
+    /// <summary>True if every further retry with the same write ID fails in the same way.</summary>
+    internal bool IsUnresolvable => CauseCode is CauseCode.ExpiredWriteId or CauseCode.RestoredKeys;
+
+    internal static RequestTimeout OfExpiredWriteId() => new(0, 0) { Cause = ExpiredWriteId, CauseCode = CauseCode.ExpiredWriteId };
+
+    internal static RequestTimeout OfRestoredKeys() => new(0, 0) { Cause = RestoredKeys, CauseCode = CauseCode.RestoredKeys };
 }
 
 /// <summary>The node is at its request limit. Nothing was written.</summary>
@@ -214,6 +221,9 @@ public sealed record BadContext(string Reason) : RequestFailure
 /// <param name="Reason">A description of the problem.</param>
 public sealed record BadRequest(string Reason) : RequestFailure
 {
+    // Earlier releases recognize this text, so it must not change.
+    internal const string StampAhead = "The write ID's timestamp is more than a day in the future. Correct the client's clock.";
+
     /// <summary>The name of the limit that the request exceeds, as in metrics; null for any other problem. It stays on the node.</summary>
     internal string? Limit { get; init; }
 

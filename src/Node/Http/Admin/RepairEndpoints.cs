@@ -35,7 +35,12 @@ internal static class RepairEndpoints
     private static async Task HandleAsync(HttpContext http, NodeParts node, RepairVerb verb)
     {
         if (!node.Context.Settings.RepairJobs.IsEnabled)
-            throw new BadHttpInput("Repair jobs are disabled: akkakv.repair-jobs.enabled is off.");
+        {
+            throw new BadHttpInput(
+                "Repair jobs are disabled. Set akkakv.repair-jobs.enabled = on on every node to enable them. "
+                + "Pairwise anti-entropy runs either way.");
+        }
+
         var (ring, region) = (node.RequireRing(), node.RepairJobs.Orders ?? throw node.NotReadyError());
         var (first, count) = Range(http.Request.Query, ring.Document.Partitions.Length, defaultsToAll: verb != RepairVerb.Show);
         var responses = new RepairShown?[count];

@@ -41,7 +41,7 @@ internal static class RedisFailures
             RespValue.Unavailable($"TRYAGAIN {cause} Try again, or run `akkakv status` to check the nodes."),
         RequestTimeout => RespValue.Unavailable(
             "TRYAGAIN The replicas did not respond in time. Try again, or run `akkakv status` to check the nodes."),
-        DiskFull or NotEnoughReplicas { Cause: RegisterTally.ReadOnlyCause } =>
+        DiskFull or NotEnoughReplicas { CauseCode: CauseCode.ReadOnlyReplica, IsOutage: false } =>
             RespValue.Unavailable($"NOREPLICAS {failure.Message} Nothing was changed."),
         NotEnoughReplicas { IsOutage: true } few => RespValue.Unavailable(
             $"NOREPLICAS Not enough replicas: {few.Required} required, {few.Reachable} reachable. {few.Outage} Nothing was changed. "

@@ -86,7 +86,7 @@ internal sealed class RegisterCall(ClientRequest request, Action<ClientReply> re
             { } refused => Refused(write.Condition.Kind, refused.Revision) with { IsRecorded = write.WriteId is { IsRetry: true } },
             // This is the only attempt, so the write has not taken effect, and never will under this stamp.
             null when !IsRepeated => new StaleWrite(next.StampToExceed(now)),
-            null => new RequestTimeout(0, 0) { Cause = RequestTimeout.ExpiredWriteId },
+            null => RequestTimeout.OfExpiredWriteId(),
         });
     }
 

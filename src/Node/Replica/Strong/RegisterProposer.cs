@@ -290,7 +290,7 @@ internal sealed class RegisterProposer(RegisterCoordinator coordinator) : IBroad
     private RequestFailure? RejectionOf(RegisterCall call, Register held, long wallTime)
     {
         if (ClockLeads.MayRepeatOrdinaryWrite(held, call.Request, wallTime))
-            return new RequestTimeout(0, 0) { Cause = RequestTimeout.ExpiredWriteId };
+            return RequestTimeout.OfExpiredWriteId();
 
         var space = coordinator.Environment.Space;
         if (!space.IsAnyShort) return null;

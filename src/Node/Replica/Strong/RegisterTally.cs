@@ -11,8 +11,6 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal sealed class RegisterTally
 {
-    public const string ReadOnlyCause = "A replica is read-only, which usually means that its disk is full.";
-
     private static readonly RegisterRecord _missing = RegisterRecord.Of(null, default);
 
     private readonly List<ReplicaVote> _votes = new(4);
@@ -77,7 +75,13 @@ internal sealed class RegisterTally
         get
         {
             var weakest = Majority.Weakest(group => group.Count(owner => VoteOf(owner).Vote != Vote.Absent));
-            if (weakest.Shortfall > 0) return Majority.NotEnough(weakest) with { Cause = _hasReadOnlyOwner ? ReadOnlyCause : "" };
+            if (weakest.Shortfall > 0)
+            {
+                var few = Majority.NotEnough(weakest);
+                if (!_hasReadOnlyOwner) return few;
+                return few with { Cause = NotEnoughReplicas.ReadOnlyReplica, CauseCode = CauseCode.ReadOnlyReplica };
+            }
+
             return _isClosed && !IsMajority(Vote.Yes, Vote.Preempted)
                 ? Majority.TimedOut(Majority.Weakest(group => group.Count(IsGrantedBy)))
                 : null;

@@ -47,8 +47,7 @@ internal sealed class RegisterWriters(TimeProvider time)
         return version.WriteId.Number <= written + MaximumLead ? Math.Max(written, version.WriteId.Number) : written;
     }
 
-    public static BadRequest StampAhead { get; } =
-        new("The write ID's timestamp is more than a day in the future. Correct the client's clock.");
+    public static BadRequest StampAhead { get; } = new(BadRequest.StampAhead) { CauseCode = CauseCode.StampAhead };
 
     /// <summary>Returns an error if a client's stamp for a strong key is too far in the future; otherwise null.</summary>
     public RequestFailure? Validate(IProtocolMessage request, Ring ring) =>

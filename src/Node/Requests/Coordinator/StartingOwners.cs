@@ -25,7 +25,7 @@ internal static class StartingOwners
     /// <param name="isReachable">Whether an owner can be reached.</param>
     public static bool MayResolve(RequestFailure? failure, Ring ring, long ringAge, Token token, Func<ReplicaId, bool> isReachable)
     {
-        if (failure is not NotEnoughReplicas { Cause: not RegisterTally.ReadOnlyCause } few) return false;
+        if (failure is not NotEnoughReplicas { CauseCode: not CauseCode.ReadOnlyReplica } few) return false;
         var partition = ring.PartitionOf(token);
         return few.Level == Consistency.Quorum
             && ring.WriteOwnerIdsOf(partition).Any(IsStarting)

@@ -95,7 +95,7 @@ internal sealed class StrongOperation : Operation
     private ClientReply Explained(ClientReply reply) => reply switch
     {
         Found found when _request is Get { IsStrict: true } => found with { IsAgreed = true },
-        NotEnoughReplicas { Cause: not RegisterTally.ReadOnlyCause } few =>
+        NotEnoughReplicas { CauseCode: not CauseCode.ReadOnlyReplica } few =>
             few with { Cause = "The key is strong, so it always needs a majority of its owners." },
         RequestTimeout timeout when _call?.Blocker is { } attempt => timeout with { Cause = DescribeLock(attempt) },
         _ => reply,

@@ -28,7 +28,7 @@ internal sealed class ClientTransaction(Transact request, TransactionEngine engi
     /// <summary>Rejects a write ID whose receipt may have expired, or has been replaced by that of a later stamp.</summary>
     public static RequestFailure? ValidateAge(WriteId id, long now, ulong lastStamp = 0) =>
         lastStamp <= id.Number && now - new HybridTimestamp(id.Number).UnixMilliseconds <= WindowMilliseconds ? null
-        : id.IsRetry ? new RequestTimeout(0, 0) { Cause = RequestTimeout.ExpiredWriteId }
+        : id.IsRetry ? RequestTimeout.OfExpiredWriteId()
         : new StaleWrite(Math.Max(lastStamp, HybridTimestamp.Of(now).Value));
 
     public static long ReceiptExpiryOf(WriteId id, long now) =>
@@ -61,7 +61,8 @@ internal sealed class ClientTransaction(Transact request, TransactionEngine engi
         if (failure is not NotEnoughReplicas { IsOutage: true } few || request.WriteId is not { IsRetry: false }) return failure;
         var cluster = engine.Environment.Cluster;
         var isOnlyReceipt = _receiptKey is not null && cluster.ExpectsOutage(_receiptKey) && !request.Keys.Any(cluster.ExpectsOutage);
-        return isOnlyReceipt ? few with { Cause = NotEnoughReplicas.UnavailableReceipt } : failure;
+        if (!isOnlyReceipt) return failure;
+        return few with { Cause = NotEnoughReplicas.UnavailableReceipt, CauseCode = CauseCode.UnavailableReceipt };
     }
 
     private ClientReply Evaluate(TransactionView view)

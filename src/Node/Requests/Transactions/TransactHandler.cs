@@ -106,7 +106,7 @@ internal sealed class TransactHandler(TransactionEngine engine)
 
         // The restore may or may not have kept the transaction's effects, so neither success nor running it again would be safe.
         if (body.Replaced is { } replaced && await engine.Environment.MayRestoreHaveUndoneAsync(replaced).ConfigureAwait(false))
-            return new RequestTimeout(0, 0) { Cause = RequestTimeout.RestoredKeys };
+            return RequestTimeout.OfRestoredKeys();
         return body.Reply!;
     }
 

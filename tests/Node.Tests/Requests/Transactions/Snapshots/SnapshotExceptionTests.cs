@@ -19,7 +19,7 @@ public sealed class SnapshotExceptionTests
     [Fact]
     public void Other_causes_should_be_reported_unchanged()
     {
-        var failure = new NotEnoughReplicas(2, 1) { Cause = RegisterTally.ReadOnlyCause };
+        var failure = new NotEnoughReplicas(2, 1) { Cause = NotEnoughReplicas.ReadOnlyReplica };
 
         Assert.EndsWith(failure.Message, SnapshotException.Unavailable(failure).Message, StringComparison.Ordinal);
     }
