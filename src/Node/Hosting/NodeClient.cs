@@ -70,7 +70,7 @@ internal sealed class NodeClient(NodeParts node) : IAkkaKvClient
         var traffic = node.Traffic;
         if (MessageGate.IsInternal(request)) return traffic.Router.AskAsync(request, timeout);
         var source = traffic.Monitor.Clients.Local.SourceOf(Caller.Anonymous, null);
-        return traffic.Messages.SendAsync(
-            source, request, timeout, (admitted, left) => traffic.Router.AskAsync(admitted, left), ClientTelemetry.CurrentTrace);
+        var ticket = traffic.Messages.Arrive(source, request, timeout) with { TraceHeader = ClientTelemetry.CurrentTrace };
+        return traffic.Messages.SendAsync(ticket, (admitted, left) => traffic.Router.AskAsync(admitted, left, isAdmitted: true));
     }
 }

@@ -36,7 +36,8 @@ public static class HttpDoor
             if (sender.Check(request) is { } denial) return Task.FromResult<ClientReply>(denial);
         }
 
-        return sender.SendAsync(request, limit);
+        var isLargePut = request is Put { Value.Length: >= Admission.LargeBytes };
+        return sender.SendAsync(request, limit, upload: isLargePut ? http.Features.Get<RequestBody.Reservation>() : null);
     }
 
     /// <summary>Adds the headers that describe the versions of a key.</summary>

@@ -19,7 +19,7 @@ public sealed class RouterHandleTests : TestKit
         Assert.False(reply.IsCompleted);
         var router = CreateTestProbe();
         _handle.Use(new Routers([router], stores: 1));
-        await router.ExpectMsgAsync<Get>(Eventually.Limit);
+        await router.ExpectMsgAsync<RouterRequest>(Eventually.Limit);
         router.Reply(new NotFound(default));
         Assert.IsType<NotFound>(await Eventually.CompletesAsync(reply, "the reply"));
     }
@@ -45,13 +45,13 @@ public sealed class RouterHandleTests : TestKit
         _handle.Use(new Routers([first], stores: 1));
         var read = _handle.AskAsync(new Get("k"), Eventually.Limit);
         var write = _handle.AskAsync(new Put("k", "v"), Eventually.Limit);
-        await first.ExpectMsgAsync<Get>(Eventually.Limit);
-        await first.ExpectMsgAsync<Put>(Eventually.Limit);
+        await first.ExpectMsgAsync<RouterRequest>(Eventually.Limit);
+        await first.ExpectMsgAsync<RouterRequest>(Eventually.Limit);
 
         await Eventually.CompletesAsync(_handle.WithdrawAsync(TimeSpan.Zero), "the first one is withdrawn");
         Assert.IsType<RequestTimeout>(await Eventually.CompletesAsync(write, "the reply to the write"));
         _handle.Use(new Routers([next], stores: 1));
-        await next.ExpectMsgAsync<Get>(Eventually.Limit);
+        await next.ExpectMsgAsync<RouterRequest>(Eventually.Limit);
         next.Reply(new NotFound(default));
         Assert.IsType<NotFound>(await Eventually.CompletesAsync(read, "the reply to the read"));
     }
@@ -84,7 +84,7 @@ public sealed class RouterHandleTests : TestKit
         var router = CreateTestProbe();
         _handle.Use(new Routers([router], stores: 1));
         var write = _handle.AskAsync(new Put("k", "v"), Eventually.Limit);
-        await router.ExpectMsgAsync<Put>(Eventually.Limit);
+        await router.ExpectMsgAsync<RouterRequest>(Eventually.Limit);
         var withdrawal = _handle.WithdrawAsync(Eventually.Limit);
         router.Reply(new Written(default, "", "[n1,1]"));
         Assert.IsType<Written>(await Eventually.CompletesAsync(write, "the reply"));
@@ -98,8 +98,8 @@ public sealed class RouterHandleTests : TestKit
         _handle.Use(new Routers([router], stores: 1));
         var read = _handle.AskAsync(new Get("k"), Eventually.Limit);
         var write = _handle.AskAsync(new Put("k", "v"), Eventually.Limit);
-        await router.ExpectMsgAsync<Get>(Eventually.Limit);
-        await router.ExpectMsgAsync<Put>(Eventually.Limit);
+        await router.ExpectMsgAsync<RouterRequest>(Eventually.Limit);
+        await router.ExpectMsgAsync<RouterRequest>(Eventually.Limit);
 
         await Eventually.CompletesAsync(_handle.CloseAsync(TimeSpan.Zero), "the router is closed");
         Assert.IsType<NotReady>(await Eventually.CompletesAsync(read, "the reply to the read"));

@@ -132,6 +132,8 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
     /// <summary>Created with the first request, when the client's address is known.</summary>
     private LaneRequests Requests => _requests ??= OpenRequests();
 
+    private RequestSource Source => Requests.Connection.SourceOf(_login.Caller, _login.Source);
+
     private long Now => Monotonic.Milliseconds(_node.Time);
 
     /// <summary>Sent with every frame, so that a client with an older ring asks for the current one.</summary>
@@ -214,7 +216,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
         var port = _connection?.RemotePort ?? _client.Path.Address.Port ?? 0;
         var address = _login.Source is { } ip ? ClientRegistry.TextOf(ip, port) : _client.Path.Address.Host ?? ClientRegistry.LocalAddress;
         var connection = _traffic.Monitor.Clients.Open("lane", address, () => _self.Tell(PoisonPill.Instance, _self));
-        return new LaneRequests(_traffic, connection, _self, this, _node.Settings.RequestTimeout);
+        return new LaneRequests(_traffic.Messages, connection, this, _node.Settings.RequestTimeout);
     }
 
     private void OnAccepted(ConnectionAccepted accepted)
@@ -325,7 +327,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
     /// <summary>A request that only arrived before its password was verified is resent, and does not count.</summary>
     private void Deny(ulong number, IProtocolMessage request, RequestFailure denial)
     {
-        if (denial is not NotReady) _traffic.Messages.Reject(Requests.Arrive(request, _login.Caller, _login.Source), request, denial);
+        if (denial is not NotReady) _traffic.Messages.Deny(Source, request, denial);
         Reject(number, denial);
     }
 
@@ -358,20 +360,21 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
         // Admission control would mistake the duration of a large transaction for overload.
         var bytes = message is Transact transaction && TransactionLimits.IsLarge(transaction) ? 0 : item.Body.Length;
         var request = new LaneRequest(item.Number, message, item.Remaining == TimeSpan.Zero ? null : item.Remaining);
-        Requests.Admit(request, Requests.Arrive(message, _login.Caller, _login.Source), bytes);
+        Requests.Admit(request, Source, bytes);
     }
 
     public bool CanWait(IProtocolMessage request) => _entry.CanWait(request, _node.Ring!);
 
     public void Reject(ulong number, RequestFailure failure) => SendResponse(number, failure);
 
-    public RequestFailure? Run(in LaneRequest request, ref AdmissionPermit permit)
+    public void Post(Action work) => _self.Tell(new BacklogTurn(work), _self);
+
+    public RequestFailure? Run(in LaneRequest request)
     {
-        var (message, ring) = (request.Message, _node.Ring!);
-        var direct = _entry.DirectTokenOf(message, ring);
-        if ((direct is null ? _entry.PrepareForRouter(message, ring) : _entry.Admit(message, ref permit)) is { } failure) return failure;
-        if (direct is { } token) Coordinate(request, token);
-        else _toRouter.Add(_path.Routers.Of(message), new RouterRequest(request.Number, message, request.Remaining));
+        var (number, message, remaining) = request;
+        if (_entry.DirectTokenOf(message, _node.Ring!) is { } token) Coordinate(request, token);
+        else if (_entry.PrepareForRouter(message, _node.Ring!) is { } overdue) return overdue;
+        else _toRouter.Add(_path.Routers.Of(message), new RouterRequest(number, message, remaining) { IsAdmitted = true });
         return null;
     }
 
@@ -474,7 +477,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
 
     private void OnTick()
     {
-        _requests?.TrimIfIdle();
+        _requests?.Sweep();
         // If this lane has no requests in flight, nothing else notices that the node has capacity again.
         Acknowledge();
         if (Now - _lastReceivedAt > _node.Settings.LaneSilence.TotalMilliseconds || _uploads.IsStalled(Now)) Context.Stop(Self);

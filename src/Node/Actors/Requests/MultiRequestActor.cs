@@ -36,7 +36,7 @@ internal sealed class MultiRequestActor : ReceiveActor
     private readonly Func<NodeFeature, bool> _allNodesSupport;
     private readonly Dictionary<ulong, Key> _keys = [];
     private readonly Dictionary<ulong, Key[]> _vectors = [];
-    private readonly Queue<Key> _waiting = new();
+    private readonly WaitQueue<Key> _waiting;
     private readonly Outgoing<RouterRequest> _toRouter = new();
     private readonly Sweeper<Retry> _sweeper = new(TimeSpan.FromMilliseconds(20));
     private ulong _last;
@@ -45,6 +45,7 @@ internal sealed class MultiRequestActor : ReceiveActor
     {
         (_router, _node, _traffic) = (router, node, traffic);
         _allNodesSupport = peers.Features.AllKnow;
+        _waiting = new WaitQueue<Key>(_ => HasRoom, Send, Expire);
         Receive<MultiRequest>(request => Accept(request, new PendingRequest(Sender, null, new MultiResponses(request)), request.Timeout));
         Receive<RouterRequest>(routed =>
         {
@@ -161,7 +162,7 @@ internal sealed class MultiRequestActor : ReceiveActor
 
     private void Hold(Key key)
     {
-        _waiting.Enqueue(key);
+        _waiting.Add(key, key.Deadline);
         _sweeper.Begin(Context);
     }
 
@@ -177,7 +178,7 @@ internal sealed class MultiRequestActor : ReceiveActor
 
         Measure(key, count: 1);
         Answered(key, (ClientReply)response.Message);
-        SendWaiting(1);
+        _waiting.Advance(Now, limit: 1);
     }
 
     private void Measure(Key first, int count) =>
@@ -186,28 +187,12 @@ internal sealed class MultiRequestActor : ReceiveActor
     private void OnRetry()
     {
         _sweeper.End();
-        SendWaiting(RetryBatchSize);
+        _waiting.Advance(Now, RetryBatchSize);
         _toRouter.Flush(Self);
         if (_waiting.Count > 0) _sweeper.Begin(Context);
     }
 
-    /// <summary>Sends up to this many waiting keys. Keys past their deadline fail with <see cref="Overloaded"/>.</summary>
-    private void SendWaiting(int count)
-    {
-        var now = Now;
-        while (count > 0 && _waiting.TryPeek(out var key) && (HasRoom || now >= key.Deadline))
-        {
-            _waiting.Dequeue();
-            if (now >= key.Deadline)
-            {
-                Answered(key, _node.Meters.Refuse(Overloaded.Of(OverloadReason.Expired)));
-                continue;
-            }
-
-            Send(key, now);
-            count--;
-        }
-    }
+    private void Expire(Key key, long now) => Answered(key, _node.Meters.Refuse(Overloaded.Of(OverloadReason.Expired)));
 
     private static void Answered(Key key, ClientReply reply)
     {

@@ -185,15 +185,15 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
         var client = request.ReplyTo is { } replyTo ? new Client(replyTo, null) : new Client(Sender, request.Number);
         if (request.Request is MultiRequest) Split(request, client);
         else if (request.Request is Transact transaction) Run(transaction, client, request.Remaining);
-        else Accept(request.Request, client, request.Remaining);
+        else Accept(request.Request, client, request.Remaining, request.IsAdmitted);
     }
 
-    private void Accept(IProtocolMessage request, Client client, TimeSpan? remaining)
+    private void Accept(IProtocolMessage request, Client client, TimeSpan? remaining, bool isAdmitted = false)
     {
         var expired = request is Acquire acquire
             ? _peers.Liveness.Pauses.Validate(acquire, remaining ?? _node.Settings.RequestTimeout, Monotonic.Milliseconds(_node.Time))
             : null;
-        if (expired is null) _router.Accept(request, client, remaining);
+        if (expired is null) _router.Accept(request, client, remaining, isAdmitted);
         else Reply(client, expired);
     }
 

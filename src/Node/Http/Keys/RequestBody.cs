@@ -3,8 +3,8 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Reads a request body up to a size limit, subject to admission control (<see cref="Admission"/>). A body counts against the admission
-/// limit until its response has been sent.
+/// Reads a request body up to a size limit, subject to admission control (<see cref="Admission"/>). A put's ticket takes over its
+/// reservation. Any other body counts until its response has been sent.
 /// </summary>
 internal static class RequestBody
 {
@@ -76,7 +76,7 @@ internal static class RequestBody
     }
 
     /// <summary>One request's reservation in <see cref="Admission"/>.</summary>
-    private sealed class Reservation(NodeParts node) : IDisposable
+    internal sealed class Reservation(NodeParts node) : IDisposable
     {
         private AdmissionPermit _permit;
         private long? _completeAt;
@@ -96,11 +96,15 @@ internal static class RequestBody
         /// </summary>
         public void Complete() => _completeAt = Now;
 
-        public void Cancel()
+        /// <summary>Returns the permit, which the caller must release.</summary>
+        public AdmissionPermit HandOver()
         {
-            node.Traffic.Admission.Release(_permit);
+            var permit = _permit;
             _permit = default;
+            return permit;
         }
+
+        public void Cancel() => node.Traffic.Admission.Release(HandOver());
 
         public void Dispose() => node.Traffic.Admission.Release(_permit, Now - _completeAt);
     }

@@ -13,7 +13,7 @@ internal sealed class HttpClients
     public HttpClients(NodeParts node)
     {
         Node = node;
-        ToRouter = (request, timeout) => node.Traffic.Router.AskAsync(request, timeout, resumeOn: EventLoop.Current);
+        ToRouter = (request, timeout) => node.Traffic.Router.AskAsync(request, timeout, resumeOn: EventLoop.Current, isAdmitted: true);
     }
 
     public NodeParts Node { get; }
@@ -63,19 +63,23 @@ internal readonly struct HttpSender(HttpClients clients, Caller caller, RequestS
     /// <summary>Returns null if the caller has the right to a request. A denial counts as one of its errors.</summary>
     public RequestFailure? Check(IProtocolMessage request)
     {
-        var gate = Node.Traffic.Messages;
         var denial = Node.Context.Access.Check(caller, request, source.Ip);
-        return denial is null ? null : gate.Reject(gate.Arrive(source, request), request, denial);
+        return denial is null ? null : Node.Traffic.Messages.Deny(source, request, denial);
     }
 
     /// <summary>Sends a request that has been checked, by default to the router.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="timeout">Its timeout.</param>
+    /// <param name="send">Runs the request once it is admitted.</param>
+    /// <param name="upload">The reservation for a body that holds only this request. Its ticket takes it over.</param>
     public Task<ClientReply> SendAsync(
-        IProtocolMessage request, TimeSpan timeout, Func<IProtocolMessage, TimeSpan, Task<ClientReply>>? send = null)
+        IProtocolMessage request, TimeSpan timeout, Func<IProtocolMessage, TimeSpan, Task<ClientReply>>? send = null,
+        RequestBody.Reservation? upload = null)
     {
-        send ??= clients.ToRouter;
-        return request is ClientRequest { IsFromNode: true }
-            ? send(request, timeout)
-            : Node.Traffic.Messages.SendAsync(source, request, timeout, send, trace);
+        if (request is ClientRequest { IsFromNode: true }) return Node.Traffic.Router.AskAsync(request, timeout, EventLoop.Current);
+        var gate = Node.Traffic.Messages;
+        var ticket = gate.Arrive(source, request, timeout) with { TraceHeader = trace, Admitted = upload?.HandOver() ?? default };
+        return gate.SendAsync(ticket, send ?? clients.ToRouter);
     }
 
     /// <summary>Counts data that is not part of a message.</summary>

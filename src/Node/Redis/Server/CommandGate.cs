@@ -7,9 +7,7 @@ namespace AkkaKv.Node;
 /// <param name="Name">Its name.</param>
 /// <param name="Keyed">The command that names its keys. For <c>EXEC</c>, that is the first queued one with a key.</param>
 /// <param name="Arguments">The arguments of that command.</param>
-/// <param name="IsTimed">False if its duration says nothing about the node's load.</param>
-internal readonly record struct StartedCommand(
-    RequestTicket Ticket, string Name, RedisCommand Keyed, CommandArguments Arguments, bool IsTimed);
+internal readonly record struct StartedCommand(RequestTicket Ticket, string Name, RedisCommand Keyed, CommandArguments Arguments);
 
 /// <summary>Passes one connection's commands through the <see cref="RequestMonitor"/>. Used only on the connection's loop.</summary>
 /// <remarks>Redis clients do not retry, so a command is never rejected. The connection pauses, and TCP slows the client down.</remarks>
@@ -28,11 +26,13 @@ internal sealed class CommandGate(RedisSession session, Action resume)
     private (RateLimiter? Limiter, long Until) _reserved;
     private (RedisCommand Command, CommandArguments Arguments)? _firstQueued;
     private bool _isPaused;
-    private int _turnLeft;
     private int _queuedCost;
 
     /// <summary>The user's limit; 0 for none.</summary>
     public long BytesPerSecond => _monitor.LimiterOf(Source)?.Limit.BytesPerSecond ?? 0;
+
+    /// <summary>It holds at most one command. The others wait in the connection's input.</summary>
+    private RequestBacklog<object?> Backlog => field ??= new(_monitor, Post, TakeTurn);
 
     private RequestSource Source => session.Client.Connection.SourceOf(session.Caller, session.Client.Remote.Address);
 
@@ -46,38 +46,26 @@ internal sealed class CommandGate(RedisSession session, Action resume)
         started = default;
         if (_isPaused) return false;
         var ticket = _held ?? Arrive(command, arguments);
-        var isTimed = false;
-        if (!IsAboutConnection(command))
+        if (!TryAdmit(ref ticket, command, arguments, bytesBehind))
         {
-            // The work of a queued command is done by EXEC, which takes the turn for it.
-            var isQueued = CommandExecutor.IsQueued(session, command);
-            if (MustWaitForRate(ticket) || (!isQueued && MustWaitForTurn(ticket, bytesBehind)))
-            {
-                _held = ticket;
-                _isPaused = true;
-                return false;
-            }
-
-            if (isQueued) _queuedCost += ticket.Size.Cost;
-            // A command that waits for a key puts no load on the node.
-            isTimed = !isQueued && !IsBlocking(command, arguments);
-            if (isTimed) ticket = _monitor.Start(ticket, hasWaited: _held is not null);
-            else if (_held is not null) ticket = ticket with { StartedAt = _monitor.Time.GetTimestamp() };
+            _held = ticket;
+            _isPaused = true;
+            return false;
         }
 
         _held = null;
         if (session.Client.Connection.SamplesNext()) SampleKeys(command, arguments);
         var (keyed, keyedArguments) = KeyedCommandOf(command, arguments);
-        started = new StartedCommand(ticket, command.Name, keyed, keyedArguments, isTimed);
+        started = new StartedCommand(ticket, command.Name, keyed, keyedArguments);
         return true;
     }
 
     public void Finish(in StartedCommand started, in RespValue reply, long now)
     {
-        var (ticket, name, keyed, arguments, isTimed) = started;
+        var (ticket, name, keyed, arguments) = started;
         var size = new ResponseSize(ReplyBudget.Of(reply).PayloadBytes, reply.Items.Length);
-        _monitor.Finish(ticket, size, reply.IsError, isTimed ? now : ticket.StartedAt);
-        if (!isTimed || !_monitor.NeedsLogging(ticket, now)) return;
+        _monitor.Finish(ticket, size, reply.IsError, now);
+        if (!_monitor.NeedsLogging(ticket, now)) return;
         // The text of an error can contain values.
         var error = reply.IsClusterFailure ? reply.Cause.ToString() : "Error";
         _monitor.SlowLog.Add(ticket, now, new SlowOperation(name, KeysOf(keyed, arguments), reply.IsError ? error : null));
@@ -112,6 +100,28 @@ internal sealed class CommandGate(RedisSession session, Action resume)
         return ticket;
     }
 
+    private bool TryAdmit(ref RequestTicket ticket, RedisCommand command, CommandArguments arguments, int bytesBehind)
+    {
+        if (ticket.Verdict == Verdict.Start || IsAboutConnection(command)) return true;
+        if (MustWaitForRate(ticket)) return false;
+        if (_held is not null) ticket.StartedAt = _monitor.Time.GetTimestamp();
+
+        // The work of a queued command is done by EXEC, which takes the turn for it.
+        if (CommandExecutor.IsQueued(session, command))
+        {
+            _queuedCost += ticket.Size.Cost;
+            return true;
+        }
+
+        // A command that waits for a key puts no load on the node.
+        ticket.IsTimed = !IsBlocking(command, arguments);
+        if (Backlog.Admit(ref ticket) == Verdict.Start) return true;
+
+        // Assume that the commands behind this one have the same size. The name and the framing take about 20 bytes.
+        Backlog.Hold(null, ticket, unreadRequests: bytesBehind / (ticket.Size.Bytes + 20));
+        return false;
+    }
+
     private bool MustWaitForRate(in RequestTicket ticket)
     {
         if (_monitor.LimiterOf(ticket.Source) is not { } limiter) return false;
@@ -123,30 +133,13 @@ internal sealed class CommandGate(RedisSession session, Action resume)
         return true;
     }
 
-    private bool MustWaitForTurn(in RequestTicket ticket, int bytesBehind)
+    private void Post(Action turn) => session.Loop.Post(static work => ((Action)work)(), turn);
+
+    private void TakeTurn(object? client, RequestTicket ticket)
     {
-        if (_turnLeft > 0)
-        {
-            _turnLeft -= ticket.Cost;
-            return false;
-        }
-
-        if (_monitor.Fairness.MayEnter(ticket.Share, ticket.ArrivedAt)) return false;
-        // Assume that the commands behind this one have the same size. The name and the framing take about 20 bytes.
-        var commands = 1 + (bytesBehind / (ticket.Size.Bytes + 20));
-        WaitForTurn(ticket.Share, FairAdmission.TurnOf(commands, ticket.Cost), (long)commands * ticket.Cost);
-        return true;
-    }
-
-    private void WaitForTurn(FairShare share, int cost, long backlogCost) =>
-        _monitor.Fairness.Wait(share, cost, permit => session.Loop.Post(_ => TakeTurn(share, permit), this), backlogCost);
-
-    private void TakeTurn(FairShare share, Permit permit)
-    {
-        _turnLeft = permit.Cost;
+        Invariant.Assert(ticket.Verdict == Verdict.Start);
+        _held = ticket;
         Resume();
-        _turnLeft = 0;
-        _monitor.Fairness.Return(share, permit);
     }
 
     private void Resume()

@@ -1,7 +1,12 @@
+using System.Collections.Concurrent;
 using Akka.Actor;
+using Akka.Event;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
+
+/// <summary>Sent to the actor that owns a backlog. The actor calls <paramref name="Take"/>, which starts some of its requests.</summary>
+internal sealed record BacklogTurn(Action Take) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
 /// <summary>Passes the requests that actors send directly to a router through the <see cref="MessageGate"/>. Not thread-safe.</summary>
 /// <remarks>The actors of one host count as one connection.</remarks>
@@ -10,11 +15,13 @@ namespace AkkaKv.Node;
 /// <param name="route">Passes a request to that router without going through its mailbox.</param>
 /// <param name="defaultTimeout">The timeout of a request that has none.</param>
 internal sealed class ActorRequests(Traffic traffic, IActorRef router, Action<RouterRequest> route, TimeSpan defaultTimeout)
-    : IBacklogPort<IActorRef>
 {
     private const int HostLimit = 1_024;
 
     private readonly Dictionary<string, Host> _hosts = [];
+
+    /// <summary>A reply can come on any thread.</summary>
+    private readonly ConcurrentDictionary<ReplyReceiver, RequestTicket> _started = new(ReferenceEqualityComparer.Instance);
     private bool _isClosed;
 
     /// <summary>False for a request that is already in order, comes from a listener, or that the node makes for itself.</summary>
@@ -26,29 +33,38 @@ internal sealed class ActorRequests(Traffic traffic, IActorRef router, Action<Ro
     public void Send(IClientRequest request, IActorRef sender)
     {
         var (connection, backlog) = HostOf(sender.Path.Address.Host ?? ClientRegistry.LocalAddress);
-        var ticket = traffic.Messages.Arrive(connection.SourceOf(Caller.Anonymous, null), request);
-        if (backlog.MustWait(ticket)) backlog.Hold(new HeldRequest<IActorRef>(sender, request, request.Timeout ?? defaultTimeout, ticket));
-        else Route(traffic.Messages.Start(ticket, request, hasWaited: false), sender, request.Timeout);
+        var ticket = traffic.Messages.Arrive(connection.SourceOf(Caller.Anonymous, null), request, request.Timeout ?? defaultTimeout);
+        if (backlog.Admit(ref ticket) == Verdict.Wait) backlog.Hold(sender, ticket);
+        else Proceed(sender, ticket, request.Timeout);
     }
 
-    /// <summary>Requests that are still waiting go through the mailbox from now on, and so reach a restarted router.</summary>
+    /// <summary>Releases the running requests. The waiting ones go through the mailbox, and so reach a restarted router.</summary>
     public void Close()
     {
         _isClosed = true;
         ForgetHosts();
+        foreach (var receiver in _started.Keys)
+        {
+            if (_started.TryRemove(receiver, out var ticket)) traffic.Monitor.Abandon(ticket);
+        }
     }
 
-    void IBacklogPort<IActorRef>.Resume(in HeldRequest<IActorRef> request, TimeSpan remaining) =>
-        Route(traffic.Messages.Start(request.Ticket, request.Message, hasWaited: true), request.Client, remaining);
+    private void Resume(IActorRef sender, RequestTicket ticket) => Proceed(sender, ticket, traffic.Messages.RemainingOf(ticket));
 
-    void IBacklogPort<IActorRef>.Reject(IActorRef client, RequestFailure failure) => client.Tell(failure, router);
-
-    private void Route(in StartedMessage started, IActorRef sender, TimeSpan? remaining)
+    private void Proceed(IActorRef sender, in RequestTicket ticket, TimeSpan? remaining)
     {
-        var request = started.Request;
-        var receiver = new ReplyReceiver(traffic.Messages, started, sender, router);
-        if (request is not MultiRequest && !_isClosed) route(new RouterRequest(Number: 0, request, remaining, receiver));
-        else router.Tell(remaining is { } left ? MessageGate.Within(request, left) : request, receiver);
+        var request = ticket.Request!;
+        var receiver = new ReplyReceiver(this, sender, router);
+        _started[receiver] = ticket;
+        if (ticket.Rejection is { } rejection) receiver.Tell(rejection, router);
+        else if (request is MultiRequest) router.Tell(remaining is { } left ? MessageGate.Within(request, left) : request, receiver);
+        else if (_isClosed) router.Tell(new RouterRequest(Number: 0, request, remaining, receiver) { IsAdmitted = true }, receiver);
+        else route(new RouterRequest(Number: 0, request, remaining, receiver) { IsAdmitted = true });
+    }
+
+    private void Finish(ReplyReceiver receiver, ClientReply reply)
+    {
+        if (_started.TryRemove(receiver, out var ticket)) traffic.Messages.Finish(ticket, reply);
     }
 
     private Host HostOf(string name)
@@ -56,7 +72,8 @@ internal sealed class ActorRequests(Traffic traffic, IActorRef router, Action<Ro
         if (_hosts.TryGetValue(name, out var known)) return known;
         if (_hosts.Count == HostLimit) ForgetHosts();
         var connection = traffic.Monitor.Clients.Open("actor", name, disconnect: null);
-        var host = new Host(connection, new RequestBacklog<IActorRef>(traffic, router, this));
+        var backlog = new RequestBacklog<IActorRef>(traffic.Monitor, turn => router.Tell(new BacklogTurn(turn), router), Resume);
+        var host = new Host(connection, backlog);
         _hosts.Add(name, host);
         return host;
     }
@@ -69,8 +86,8 @@ internal sealed class ActorRequests(Traffic traffic, IActorRef router, Action<Ro
 
     private readonly record struct Host(ClientConnection Connection, RequestBacklog<IActorRef> Backlog);
 
-    /// <summary>Ends the measurement of one request, on whichever thread its reply is sent.</summary>
-    private sealed class ReplyReceiver(MessageGate gate, StartedMessage started, IActorRef client, IActorRef router) : MinimalActorRef
+    /// <summary>Ends the ticket of one request, on whichever thread its reply is sent.</summary>
+    private sealed class ReplyReceiver(ActorRequests owner, IActorRef client, IActorRef router) : MinimalActorRef
     {
         public override ActorPath Path => router.Path;
 
@@ -79,7 +96,7 @@ internal sealed class ActorRequests(Traffic traffic, IActorRef router, Action<Ro
         protected override void TellInternal(object message, IActorRef sender)
         {
             if (message is not ClientReply reply) return;
-            gate.Finish(started, reply);
+            owner.Finish(this, reply);
             client.Tell(reply, router);
         }
     }

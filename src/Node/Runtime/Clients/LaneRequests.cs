@@ -1,5 +1,4 @@
 using System.Net;
-using Akka.Actor;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -13,35 +12,41 @@ internal readonly record struct LaneRequest(ulong Number, IProtocolMessage Messa
 /// <summary>What <see cref="LaneRequests"/> needs from its lane.</summary>
 internal interface ILaneRequestPort
 {
-    /// <summary>Passes a request to a coordinator or a router, or returns its rejection.</summary>
-    RequestFailure? Run(in LaneRequest request, ref AdmissionPermit permit);
+    /// <summary>Passes an admitted request to a coordinator or a router, or returns its rejection.</summary>
+    RequestFailure? Run(in LaneRequest request);
 
     /// <inheritdoc cref="RequestEntry.CanWait"/>
     bool CanWait(IProtocolMessage request);
 
     void Reject(ulong number, RequestFailure failure);
+
+    /// <summary>Schedules work on the lane's thread. It is called on any thread.</summary>
+    void Post(Action work);
 }
 
 /// <summary>Holds the tickets of one client lane's requests, and the requests that wait for fair admission. Not thread-safe.</summary>
-internal sealed class LaneRequests : IBacklogPort<ulong>
+internal sealed class LaneRequests
 {
     /// <summary>From this size, the lane withholds acknowledgments, so a client adds at most its window.</summary>
     private const int BackpressureBytes = 256 * 1024;
+
+    /// <summary>A running router or coordinator responds much sooner after a request's deadline.</summary>
+    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(2);
 
     private readonly MessageGate _gate;
     private readonly RequestMonitor _monitor;
     private readonly ILaneRequestPort _port;
     private readonly TimeSpan _defaultTimeout;
     private readonly RequestBacklog<ulong> _backlog;
-    private readonly Dictionary<ulong, StartedMessage> _started = [];
+    private readonly Dictionary<ulong, RequestTicket> _started = [];
 
-    public LaneRequests(Traffic traffic, ClientConnection connection, IActorRef lane, ILaneRequestPort port, TimeSpan defaultTimeout)
+    public LaneRequests(MessageGate gate, ClientConnection connection, ILaneRequestPort port, TimeSpan defaultTimeout)
     {
-        _gate = traffic.Messages;
-        _monitor = traffic.Monitor;
+        _gate = gate;
+        _monitor = gate.Monitor;
         _port = port;
         _defaultTimeout = defaultTimeout;
-        _backlog = new RequestBacklog<ulong>(traffic, lane, this);
+        _backlog = new RequestBacklog<ulong>(_monitor, port.Post, (number, ticket) => Proceed(number, ticket, gate.RemainingOf(ticket)));
         Connection = connection;
     }
 
@@ -49,38 +54,38 @@ internal sealed class LaneRequests : IBacklogPort<ulong>
 
     public bool IsBackedUp => _backlog.Bytes >= BackpressureBytes;
 
-    public RequestTicket Arrive(IProtocolMessage request, Caller caller, IPAddress? address) =>
-        _gate.Arrive(Connection.SourceOf(caller, address), request);
-
     /// <summary>Starts, holds or rejects a request.</summary>
     /// <param name="request">The request.</param>
-    /// <param name="ticket">From <see cref="Arrive"/>.</param>
+    /// <param name="source">Its sender on <see cref="Connection"/>.</param>
     /// <param name="bytes">Its size for admission control.</param>
-    public void Admit(in LaneRequest request, RequestTicket ticket, int bytes)
+    public void Admit(in LaneRequest request, RequestSource source, int bytes)
     {
-        var (number, message, remaining) = request;
-        if (_monitor.CheckRate(ticket) is { } limited)
-            _port.Reject(number, limited);
-        else if (!_monitor.TryTakeBytes(ref ticket, bytes))
-            _port.Reject(number, _gate.Reject(ticket, message, Overloaded.Of(OverloadReason.LargeValues)));
-        else if (_backlog.MustWait(ticket) && _port.CanWait(message))
-            _backlog.Hold(new HeldRequest<ulong>(number, message, remaining ?? _defaultTimeout, ticket));
-        else
-            Start(request, ticket, hasWaited: false);
+        var ticket = _gate.Arrive(source, request.Message, request.Remaining ?? _defaultTimeout) with { BufferBytes = bytes };
+        if (_backlog.Admit(ref ticket) == Verdict.Wait && !_port.CanWait(request.Message)) _monitor.Admit(ref ticket, QueuePosition.InTurn);
+        if (ticket.Verdict == Verdict.Wait) _backlog.Hold(request.Number, ticket);
+        else Proceed(request.Number, ticket, request.Remaining);
     }
 
     /// <summary>Null unless a request with that number is running.</summary>
-    public IProtocolMessage? RequestOf(ulong number) => _started.TryGetValue(number, out var started) ? started.Request : null;
+    public IProtocolMessage? RequestOf(ulong number) => _started.TryGetValue(number, out var ticket) ? ticket.Request : null;
 
     /// <summary>Does nothing unless a request with that number has started.</summary>
     public void Finish(ulong number, IProtocolMessage response)
     {
-        if (_started.Remove(number, out var started)) _gate.Finish(started, response);
+        if (_started.Remove(number, out var ticket)) _gate.Finish(ticket, response);
     }
 
-    /// <summary>Releases the memory of a past burst.</summary>
-    public void TrimIfIdle()
+    /// <summary>Releases the requests that a restarted router has lost, and the memory of a past burst.</summary>
+    public void Sweep()
     {
+        foreach (var (number, ticket) in _started)
+        {
+            // A large transaction may run for much longer than its timeout.
+            if (ticket.Request is Transact || _monitor.Time.GetElapsedTime(ticket.ArrivedAt) - Grace < ticket.Timeout) continue;
+            _started.Remove(number);
+            _monitor.Abandon(ticket);
+        }
+
         if (_started.Count == 0) _started.TrimExcess();
     }
 
@@ -89,24 +94,17 @@ internal sealed class LaneRequests : IBacklogPort<ulong>
     {
         Connection.Dispose();
         _backlog.Abandon();
-        foreach (var started in _started.Values) _monitor.Abandon(started.Ticket);
+        foreach (var ticket in _started.Values) _monitor.Abandon(ticket);
         _started.Clear();
     }
 
-    void IBacklogPort<ulong>.Resume(in HeldRequest<ulong> request, TimeSpan remaining) =>
-        Start(new LaneRequest(request.Client, request.Message, remaining), request.Ticket, hasWaited: true);
-
-    void IBacklogPort<ulong>.Reject(ulong client, RequestFailure failure) => _port.Reject(client, failure);
-
-    private void Start(in LaneRequest request, in RequestTicket ticket, bool hasWaited)
+    private void Proceed(ulong number, RequestTicket ticket, TimeSpan? remaining)
     {
-        var started = _gate.Start(ticket, request.Message, hasWaited);
-        var permit = ticket.Admitted;
-
         // A client may resend a request under its number before the first response. Both attempts count until then.
-        if (_started.Remove(request.Number, out var earlier)) permit = permit.Plus(earlier.Ticket.Admitted);
-        var failure = _port.Run(request with { Message = started.Request }, ref permit);
-        _started.Add(request.Number, started with { Ticket = started.Ticket with { Admitted = permit } });
-        if (failure is not null) _port.Reject(request.Number, failure);
+        if (_started.Remove(number, out var earlier)) ticket.Admitted = ticket.Admitted.Plus(earlier.Admitted);
+        _started.Add(number, ticket);
+        if ((ticket.Rejection ?? _port.Run(new LaneRequest(number, ticket.Request!, remaining))) is not { } failure) return;
+        Finish(number, failure);
+        _port.Reject(number, failure);
     }
 }

@@ -1,99 +1,113 @@
-using Akka.Actor;
-using Akka.Event;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>A request that waits for fair admission.</summary>
-/// <param name="Client">The destination of its response.</param>
-/// <param name="Message">The request.</param>
-/// <param name="Timeout">The time from its arrival to its deadline.</param>
-/// <param name="Ticket">Its measurements.</param>
-internal readonly record struct HeldRequest<TClient>(TClient Client, IProtocolMessage Message, TimeSpan Timeout, RequestTicket Ticket);
-
-/// <summary>Sent to the actor that owns a backlog. The actor calls <paramref name="Take"/>, which starts some of its requests.</summary>
-internal sealed record BacklogTurn(Action Take) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
-
-/// <summary>Receives the requests that leave a <see cref="RequestBacklog{TClient}"/>.</summary>
-internal interface IBacklogPort<TClient>
-{
-    void Resume(in HeldRequest<TClient> request, TimeSpan remaining);
-
-    void Reject(TClient client, RequestFailure failure);
-}
-
-/// <summary>Holds a connection's requests while they wait for fair admission, and starts them in order and in batches.</summary>
-/// <remarks>Only the <paramref name="owner"/> may use it.</remarks>
-internal sealed class RequestBacklog<TClient>(Traffic traffic, IActorRef owner, IBacklogPort<TClient> port)
+/// <summary>Holds a connection's requests while they wait for fair admission, and admits them in order. Not thread-safe.</summary>
+/// <remarks>The connection queues for one turn at a time. A turn covers a batch of requests, so that a pipeline is not broken up.</remarks>
+/// <typeparam name="TClient">Identifies the destination of a response.</typeparam>
+internal sealed class RequestBacklog<TClient>
 {
     private const int LimitBytes = 4 * 1024 * 1024;
     private const int RequestOverheadBytes = 128;
 
-    /// <summary>An empty queue keeps room for this many requests, and releases the memory of a larger burst.</summary>
-    private const int IdleCapacity = 64;
+    private readonly RequestMonitor _monitor;
+    private readonly Action<Action> _post;
+    private readonly Action<TClient, RequestTicket> _decided;
+    private readonly WaitQueue<(TClient Client, RequestTicket Ticket)> _held;
 
-    private readonly FairAdmission _fairness = traffic.Monitor.Fairness;
-    private readonly Queue<HeldRequest<TClient>> _held = new();
+    /// <summary>True from the request for a turn until the end of that turn.</summary>
+    private bool _isQueued;
 
-    public long Bytes { get; private set; }
+    /// <summary>The cost that the current turn still covers.</summary>
+    private int _turnLeft;
+    private int _unreadRequests;
 
-    /// <summary>True if a new request must wait for its turn.</summary>
-    public bool MustWait(in RequestTicket ticket) =>
-        !ticket.IsPaced && (!_fairness.MayEnter(ticket.Share, ticket.ArrivedAt) || _held.Count > 0);
-
-    public void Hold(in HeldRequest<TClient> request)
+    /// <param name="monitor">Decides on each request.</param>
+    /// <param name="post">Schedules work on the owner's thread. It is called on any thread.</param>
+    /// <param name="decided">Receives each held request once it has been started or rejected.</param>
+    public RequestBacklog(RequestMonitor monitor, Action<Action> post, Action<TClient, RequestTicket> decided)
     {
+        _monitor = monitor;
+        _post = post;
+        _decided = decided;
+        _held = new(_ => _turnLeft > 0, Start, Reject);
+    }
+
+    public long Bytes => _held.Bytes;
+
+    /// <summary>Calls <see cref="RequestMonitor.Admit"/> for a new request. If it must wait, pass it to <see cref="Hold"/>.</summary>
+    public Verdict Admit(ref RequestTicket ticket)
+    {
+        if (_turnLeft <= 0) return _monitor.Admit(ref ticket, _held.Count > 0 ? QueuePosition.Behind : QueuePosition.First);
+        _turnLeft -= ticket.Cost;
+        return _monitor.Admit(ref ticket, QueuePosition.InTurn);
+    }
+
+    /// <summary>Holds a request for at most half of its timeout.</summary>
+    /// <param name="client">The destination of its response.</param>
+    /// <param name="ticket">Its ticket.</param>
+    /// <param name="unreadRequests">An estimate of the requests that the connection has left in its input.</param>
+    public void Hold(TClient client, in RequestTicket ticket, int unreadRequests = 0)
+    {
+        Invariant.Assert(ticket.Verdict == Verdict.Wait);
         if (Bytes >= LimitBytes)
         {
-            Reject(request);
+            Reject((client, ticket), _monitor.Time.GetTimestamp());
             return;
         }
 
-        _held.Enqueue(request);
-        Bytes += BytesOf(request.Ticket);
-        if (_held.Count == 1) WaitForTurn();
+        var deadline = long.CreateSaturating(ticket.ArrivedAt + (ticket.Timeout.TotalSeconds / 2 * _monitor.Time.TimestampFrequency));
+        // Large requests are bounded by admission control on a lane, and by the frame size of Akka.Remote.
+        _held.Add((client, ticket), deadline, RequestOverheadBytes + Math.Min(ticket.Size.Bytes, Admission.LargeBytes));
+        _unreadRequests = unreadRequests;
+        if (!_isQueued) QueueForTurn();
+    }
+
+    /// <summary>Rejects the waiting requests without waiting for their turn.</summary>
+    public void RejectAll()
+    {
+        while (_held.Count > 0) Reject(_held.Take(), _monitor.Time.GetTimestamp());
     }
 
     /// <summary>Drops the waiting requests when their connection has closed.</summary>
     public void Abandon()
     {
-        while (_held.TryDequeue(out var held)) traffic.Monitor.Abandon(held.Ticket);
+        while (_held.Count > 0) _monitor.Abandon(_held.Take().Ticket);
     }
 
-    /// <summary>Large requests are bounded by admission control on a lane, and by the frame size of Akka.Remote.</summary>
-    private static int BytesOf(in RequestTicket ticket) => RequestOverheadBytes + Math.Min(ticket.Size.Bytes, Admission.LargeBytes);
-
-    private void WaitForTurn()
+    private void QueueForTurn()
     {
-        var next = _held.Peek().Ticket;
-        var share = next.Share;
-        var cost = FairAdmission.TurnOf(_held.Count, next.Cost);
-        var backlogCost = (long)_held.Count * next.Cost;
-        _fairness.Wait(share, cost, permit => owner.Tell(new BacklogTurn(() => TakeTurn(share, permit)), owner), backlogCost);
+        _isQueued = true;
+        var first = _held.First.Ticket;
+        var share = first.Share;
+        var requests = _held.Count + _unreadRequests;
+        var cost = first.Cost;
+        _monitor.Fairness.Wait(
+            share, FairAdmission.TurnOf(requests, cost), turn => _post(() => TakeTurn(share, turn)), backlogCost: (long)requests * cost);
     }
 
-    private void TakeTurn(FairShare share, Permit permit)
+    private void TakeTurn(FairShare share, Permit turn)
     {
-        var left = permit.Cost;
-        while (left > 0 && _held.TryDequeue(out var next))
-        {
-            Bytes -= BytesOf(next.Ticket);
-            var waited = traffic.Monitor.Time.GetElapsedTime(next.Ticket.ArrivedAt);
-            if (waited > next.Timeout / 2)
-            {
-                Reject(next);
-                continue;
-            }
-
-            left -= next.Ticket.Cost;
-            port.Resume(next, next.Timeout - waited);
-        }
-
-        if (_held.Count > 0) WaitForTurn();
-        else if (_held.Capacity > IdleCapacity) _held.TrimExcess(IdleCapacity);
-        _fairness.Return(share, permit);
+        _turnLeft = turn.Cost;
+        _held.Advance(_monitor.Time.GetTimestamp());
+        _turnLeft = 0;
+        _isQueued = false;
+        if (_held.Count > 0) QueueForTurn();
+        _held.TrimIfEmpty();
+        _monitor.Fairness.Return(share, turn);
     }
 
-    private void Reject(in HeldRequest<TClient> request) =>
-        port.Reject(request.Client, traffic.Messages.Reject(request.Ticket, request.Message, MessageGate.Rejection));
+    private void Start((TClient Client, RequestTicket Ticket) held, long now)
+    {
+        held.Ticket.StartedAt = now;
+        Admit(ref held.Ticket);
+        _decided(held.Client, held.Ticket);
+    }
+
+    private void Reject((TClient Client, RequestTicket Ticket) held, long now)
+    {
+        held.Ticket.StartedAt = now;
+        _monitor.Reject(ref held.Ticket, Overloaded.Of(OverloadReason.FairShare));
+        _decided(held.Client, held.Ticket);
+    }
 }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -24,56 +25,113 @@ internal readonly record struct ResponseSize(long Bytes, int Rows)
     public long Cost => (Bytes / FairAdmission.BytesPerCost) + (Rows / RowsPerCost);
 }
 
+/// <summary>The result of <see cref="RequestMonitor.Admit"/>.</summary>
+internal enum Verdict : byte
+{
+    /// <summary>The request has only arrived.</summary>
+    None,
+    Start,
+    Wait,
+    Reject,
+}
+
+/// <summary>Where a request stands among those of its connection.</summary>
+internal enum QueuePosition : byte
+{
+    First,
+
+    /// <summary>Earlier requests are waiting, and it must not pass them.</summary>
+    Behind,
+
+    /// <summary>It does not wait, whether or not its tenant's window has room.</summary>
+    InTurn,
+}
+
 /// <summary>A client request between its arrival and its response, with all that it holds of the node's limits.</summary>
-/// <remarks><see cref="RequestMonitor.Finish"/> releases it. A request that needs a router is counted there, once for each key.</remarks>
+/// <remarks>Its listener owns it, and ends it exactly once, whatever the verdict.</remarks>
 /// <param name="Source">The sender.</param>
 /// <param name="Size">Its size.</param>
 /// <param name="ArrivedAt">A timestamp of the node's clock.</param>
-internal readonly record struct RequestTicket(RequestSource Source, RequestSize Size, long ArrivedAt)
+internal record struct RequestTicket(RequestSource Source, RequestSize Size, long ArrivedAt)
 {
-    /// <summary>Later than <see cref="ArrivedAt"/> only if the request has waited for admission or a rate limit.</summary>
-    public long StartedAt { get; init; } = ArrivedAt;
+    /// <summary>Its part of the node's limits.</summary>
+    public AdmissionPermit Admitted;
 
     /// <summary>Its part of its tenant's window.</summary>
-    public Permit Permit { get; init; }
+    public Permit Permit { get; set; }
 
-    public AdmissionPermit Admitted { get; init; }
+    /// <summary>The message to pass on, which names <see cref="Span"/> as its parent; null for a Redis command.</summary>
+    public IProtocolMessage? Request { get; set; }
 
-    /// <summary>True if its key's coordinator paces it (<see cref="PacedKeys"/>), which takes the place of fair admission.</summary>
-    public bool IsPaced { get; init; }
+    public TimeSpan Timeout { get; init; } = TimeSpan.MaxValue;
+
+    /// <summary>The size of the message in memory, unless <see cref="Admitted"/> has covered it before its upload.</summary>
+    public int BufferBytes { get; init; }
 
     /// <summary>The cost of earlier requests that this one carries out.</summary>
     public int DeferredCost { get; init; }
 
-    public FairShare Share => Source.Tenant.Share;
+    /// <summary>False if its duration says nothing about the node's load. It then takes no part of its tenant's window.</summary>
+    public bool IsTimed { get; set; }
+
+    /// <summary>The parent in an HTTP header, for a message that carries none itself.</summary>
+    public TraceParent? TraceHeader { get; init; }
+
+    /// <summary>Null unless the request is traced.</summary>
+    public Activity? Span { get; set; }
+
+    public Verdict Verdict { get; set; }
+
+    /// <summary>The response to a rejected request.</summary>
+    public RequestFailure? Rejection { get; set; }
+
+    /// <summary>Later than <see cref="ArrivedAt"/> only if the request has waited for admission or a rate limit.</summary>
+    public long StartedAt { get; set; } = ArrivedAt;
+
+    public readonly bool HasWaited => StartedAt > ArrivedAt;
+
+    public readonly FairShare Share => Source.Tenant.Share;
 
     /// <summary>How much of its tenant's window the request would take now.</summary>
-    public int Cost => Size.Cost + DeferredCost + Share.ResponseCost;
+    public readonly int Cost => Size.Cost + DeferredCost + Share.ResponseCost;
 }
 
-/// <summary>
-/// The point that the requests of all listeners pass once. It counts them, applies fair admission and rate limits, and finds the slow ones.
-/// Thread-safe.
-/// </summary>
-/// <remarks><see cref="MessageGate"/> adapts it to the messages of HTTP, lanes and actors, and the Redis listener to commands.</remarks>
+/// <summary>Decides whether the requests of all listeners may start, counts them, and finds the slow ones. Thread-safe.</summary>
+/// <remarks>
+/// <code>
+/// Admit   the user's rate limit              -> Reject
+///         the bytes of large requests        -> Reject
+///         the tenant's window                -> Wait in a RequestBacklog, which calls Admit again
+///         the node's requests in flight      -> Reject
+/// Finish  releases all of them
+/// </code>
+/// <para>A multi-key request, a transaction or a Redis command counts toward the node's requests through its parts. The router admits
+/// those, like the node's own requests, because they have no ticket.</para>
+/// </remarks>
 internal sealed class RequestMonitor : IDisposable
 {
-    private readonly NodeContext _node;
+    private readonly TelemetrySettings _telemetry;
+    private readonly Func<AccessPolicy?> _policy;
     private readonly Admission _admission;
     private readonly long _slowTimestamps;
 
-    public RequestMonitor(NodeContext node, Admission admission)
+    /// <summary>Guards the rate of traces.</summary>
+    private readonly Lock _gate = new();
+    private double _tracesFullAt;
+
+    public RequestMonitor(
+        string node, TelemetrySettings telemetry, NodeMeters meters, Func<AccessPolicy?> policy, Admission admission, TimeProvider time)
     {
-        _node = node;
+        _telemetry = telemetry;
+        _policy = policy;
         _admission = admission;
-        _slowTimestamps = (long)(node.Settings.Telemetry.SlowRequest.TotalSeconds * node.Time.TimestampFrequency);
-        Clients = new ClientRegistry(node.Time);
-        Fairness = new FairAdmission(admission, node.Time);
-        SlowLog = new SlowLog(node.Settings.Name, node.Time);
-        HotKeys = new HotKeys(node.Time) { Window = TimeSpan.FromSeconds(4) };
-        UserMeters.Show(node.Meters.Meter, Clients);
-        node.Meters.Meter.CreateObservableGauge(
-            "akkakv.requests.fair_window", () => Fairness.Window ?? 0, "{request}", "Requests that a user may have in flight; 0 for any");
+        _slowTimestamps = (long)(telemetry.SlowRequest.TotalSeconds * time.TimestampFrequency);
+        Meters = meters;
+        Time = time;
+        Clients = new ClientRegistry(time);
+        Fairness = new FairAdmission(admission, time);
+        SlowLog = new SlowLog(node, time);
+        HotKeys = new HotKeys(time) { Window = TimeSpan.FromSeconds(4) };
     }
 
     public ClientRegistry Clients { get; }
@@ -85,58 +143,96 @@ internal sealed class RequestMonitor : IDisposable
     /// <summary>The keys that this node's clients name most often, wherever they are stored.</summary>
     public HotKeys HotKeys { get; }
 
-    public TimeProvider Time => _node.Time;
+    public NodeMeters Meters { get; }
 
-    public RateLimiter? LimiterOf(RequestSource source) => source.Tenant.LimiterUnder(_node.Access.Policy);
+    public TimeProvider Time { get; }
 
-    /// <summary>Counts a request toward the limit for large requests; false if there is no room.</summary>
-    public bool TryTakeBytes(ref RequestTicket ticket, int bytes)
+    public RateLimiter? LimiterOf(RequestSource source) => source.Tenant.LimiterUnder(_policy());
+
+    /// <summary>Decides on a new or waiting request. A Redis command is never rejected; its connection applies the rate limit.</summary>
+    public Verdict Admit(ref RequestTicket ticket, QueuePosition position)
     {
-        var permit = ticket.Admitted;
-        if (!_admission.TryTake(ref permit, bytes)) return false;
-        ticket = ticket with { Admitted = permit };
-        return true;
+        Invariant.Assert(ticket.Verdict is Verdict.None or Verdict.Wait);
+        var request = ticket.Request;
+        if (request is not null && ticket.Verdict == Verdict.None && Charge(ref ticket) is { } excess) return Reject(ref ticket, excess);
+
+        // The coordinator of a paced key takes the place of fair admission.
+        var isPaced = request is not null && _admission.IsPaced(request);
+        if (!isPaced && MustWait(ticket, position))
+        {
+            ticket.Verdict = Verdict.Wait;
+            return Verdict.Wait;
+        }
+
+        if (request is not null && (TraceParent.In(request) ?? ticket.TraceHeader) is { } parent) StartSpan(ref ticket, request, parent);
+        if (request is ClientRequest or ListKeys or Scan && _admission.Enter(request, ref ticket.Admitted) is { } full)
+            return Reject(ref ticket, full);
+        if (!isPaced && ticket.IsTimed) ticket.Permit = Fairness.Enter(ticket.Share, ticket.Cost, ticket.Size.IsSplit);
+        ticket.Verdict = Verdict.Start;
+        return Verdict.Start;
     }
 
-    /// <summary>Counts a request toward its tenant's window.</summary>
-    public RequestTicket Start(in RequestTicket ticket, bool hasWaited) => ticket with
+    public Verdict Reject(ref RequestTicket ticket, RequestFailure rejection)
     {
-        Permit = ticket.IsPaced ? default : Fairness.Enter(ticket.Share, ticket.Cost, ticket.Size.IsSplit),
-        StartedAt = hasWaited ? Time.GetTimestamp() : ticket.ArrivedAt,
-    };
+        if (rejection is Overloaded overloaded) Meters.Refuse(overloaded);
+        ticket.Rejection = rejection;
+        ticket.Verdict = Verdict.Reject;
+        return Verdict.Reject;
+    }
 
     /// <summary>Ends a request, whether or not it has started.</summary>
     public void Finish(in RequestTicket ticket, ResponseSize response, bool isError, long now)
     {
-        Fairness.Leave(ticket.Share, ticket.Permit, ticket.Size.IsSplit ? null : now - ticket.StartedAt, response);
-        var took = Time.GetElapsedTime(ticket.StartedAt, now);
-        _admission.Release(ticket.Admitted, (long)took.TotalMilliseconds);
+        var latency = ticket.IsTimed ? now - ticket.StartedAt : 0;
+        var took = Time.GetElapsedTime(0, latency);
+        Fairness.Leave(ticket.Share, ticket.Permit, ticket.Size.IsSplit ? null : latency, response);
+        _admission.Release(ticket.Admitted, (long)took.TotalMilliseconds, isError);
         var keys = ticket.Size.Keys;
-        var throttled = ticket.StartedAt > ticket.ArrivedAt ? keys : 0;
         var microseconds = (long)(keys * took.TotalMicroseconds);
-        ticket.Source.Count(new Usage(keys, ticket.Size.Bytes + response.Bytes, isError ? 1 : 0, throttled, microseconds));
+        var usage = new Usage(keys, ticket.Size.Bytes + response.Bytes, isError ? 1 : 0, ticket.HasWaited ? keys : 0, microseconds);
+        ticket.Source.Count(ticket.Rejection is RateLimited ? new Usage(0, 0, 0, Throttled: keys) : usage);
         if (response.Bytes > 0) LimiterOf(ticket.Source)?.Reserve(0, response.Bytes, Monotonic.Milliseconds(Time));
     }
 
     /// <summary>Ends a request that will get no response. Its part of its tenant's window expires by itself.</summary>
     public void Abandon(in RequestTicket ticket) => _admission.Release(ticket.Admitted);
 
-    /// <summary>Charges a request to its user's rate limit. If that rejects it, the request has ended.</summary>
-    public RateLimited? CheckRate(in RequestTicket ticket)
-    {
-        var (keys, bytes) = ticket.Size;
-        var rejection = LimiterOf(ticket.Source)?.TryTake(keys, bytes, Monotonic.Milliseconds(Time));
-        if (rejection is not null) ticket.Source.Count(new Usage(0, 0, 0, Throttled: keys));
-        return rejection;
-    }
-
     /// <summary>Counts a finished request if it was slow. Returns true if the caller should add it to the slow log.</summary>
     public bool NeedsLogging(in RequestTicket ticket, long now)
     {
-        if (now - ticket.ArrivedAt < _slowTimestamps) return false;
-        _node.Meters.SlowRequests.Add(1);
+        if (!ticket.IsTimed || now - ticket.ArrivedAt < _slowTimestamps) return false;
+        Meters.SlowRequests.Add(1);
         return SlowLog.Admits(ticket.Source.Tenant);
     }
 
     public void Dispose() => Fairness.Dispose();
+
+    /// <summary>Applies the limits that a message passes on its arrival.</summary>
+    private RequestFailure? Charge(ref RequestTicket ticket)
+    {
+        if (LimiterOf(ticket.Source)?.TryTake(ticket.Size.Keys, ticket.Size.Bytes, Monotonic.Milliseconds(Time)) is { } limited)
+            return limited;
+        return _admission.TryTake(ref ticket.Admitted, ticket.BufferBytes) ? null : Overloaded.Of(OverloadReason.LargeValues);
+    }
+
+    private bool MustWait(in RequestTicket ticket, QueuePosition position) =>
+        position != QueuePosition.InTurn && (!Fairness.MayEnter(ticket.Share, ticket.ArrivedAt) || position == QueuePosition.Behind);
+
+    private void StartSpan(ref RequestTicket ticket, IProtocolMessage request, TraceParent parent)
+    {
+        var waited = Time.GetElapsedTime(ticket.ArrivedAt, ticket.StartedAt);
+        ticket.Span = (MayTrace() ? Meters.Tracer.Start(MessageGate.NameOf(request), parent, waited) : null)
+            ?.SetTag("user.name", ticket.Source.Tenant.Id.User)
+            .SetTag("client.address", ticket.Source.Host)
+            .SetTag("akkakv.protocol", ticket.Source.Connection.Protocol)
+            .SetTag("akkakv.admission_ms", waited.TotalMilliseconds);
+        ticket.Request = TraceParent.Attach(request, TraceParent.Of(ticket.Span));
+    }
+
+    private bool MayTrace()
+    {
+        var rate = _telemetry.TracesPerSecond;
+        if (rate == 0 || !Meters.Tracer.IsOn) return false;
+        lock (_gate) return new TokenBucket(rate, 1000.0 / rate).TryTake(ref _tracesFullAt, Monotonic.Milliseconds(Time));
+    }
 }

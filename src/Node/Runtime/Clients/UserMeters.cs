@@ -5,8 +5,11 @@ namespace AkkaKv.Node;
 /// <summary>Publishes the usage of each user as metrics.</summary>
 internal static class UserMeters
 {
-    public static void Show(Meter meter, ClientRegistry clients)
+    public static void Show(Meter meter, RequestMonitor monitor)
     {
+        meter.CreateObservableGauge(
+            "akkakv.requests.fair_window", () => monitor.Fairness.Window ?? 0, "{request}",
+            "Requests that a user may have in flight; 0 for any");
         Add("akkakv.user.requests", "{request}", "Requests that this node has received, by user", usage => usage.Requests);
         Add("akkakv.user.io", "By", "Bytes of keys and values in requests and responses, by user", usage => usage.Bytes);
         Add("akkakv.user.errors", "{request}", "Requests that failed, by user", usage => usage.Errors);
@@ -14,7 +17,7 @@ internal static class UserMeters
 
         void Add(string name, string unit, string description, Func<Usage, long> valueOf) => meter.CreateObservableCounter(
             name,
-            () => clients.TotalsByUser()
+            () => monitor.Clients.TotalsByUser()
                 .Select(user => new Measurement<long>(valueOf(user.Total), new KeyValuePair<string, object?>("user", user.User))),
             unit,
             description);

@@ -82,7 +82,8 @@ internal sealed class RouterHandle
     /// <param name="request">The request.</param>
     /// <param name="timeout">The request's timeout.</param>
     /// <param name="resumeOn">The calling HTTP loop, if the caller may continue on it; null to continue on the thread pool.</param>
-    public async Task<ClientReply> AskAsync(IProtocolMessage request, TimeSpan timeout, EventLoop? resumeOn = null)
+    /// <param name="isAdmitted">True if the caller holds a <see cref="RequestTicket"/> for the request.</param>
+    public async Task<ClientReply> AskAsync(IProtocolMessage request, TimeSpan timeout, EventLoop? resumeOn = null, bool isAdmitted = false)
     {
         var reads = IsWrite(request) ? null : Reads;
         // A get waits at its coordinator instead, and only if its own row is large.
@@ -107,8 +108,9 @@ internal sealed class RouterHandle
                 var router = routers.Of(request);
                 var call = new HttpCall(router.Path, reads, resumeOn);
                 if (tenure.Calls.TryAdd(call, replyDeadline) is not { } entry) continue;
-                if (resumeOn is { IsHere: true } && request is ClientRequest single) AddToBatch(resumeOn, router, single, call);
-                else router.Tell(NeedsEnvelope(request) ? new RouterRequest(0, request, timeout, call) : request, call);
+                var envelope = new RouterRequest(0, request, timeout, call) { IsAdmitted = isAdmitted };
+                if (resumeOn is { IsHere: true } && request is ClientRequest) AddToBatch(resumeOn, router, envelope);
+                else router.Tell(request is MultiRequest or Transact ? request : envelope, call);
                 var reply = await call.Reply.ConfigureAwait(false);
                 tenure.Calls.Remove(entry);
                 reply ??= new Registration(routers, tenure.Calls, entry).FailureOf(request);
@@ -145,14 +147,10 @@ internal sealed class RouterHandle
     public static bool IsWrite(IProtocolMessage request) =>
         request is WriteRequest or MultiPut or StepVector or Transact { IsReadOnly: false };
 
-    /// <summary>A router accepts bare requests from any actor, so it does not accept those that only this node may send.</summary>
-    private static bool NeedsEnvelope(IProtocolMessage request) =>
-        request is not (ClientRequest or ListKeys or Scan or MultiRequest or Transact);
-
     /// <summary>Sends a request at the end of the iteration, so that requests share a wake-up, frames and log batches.</summary>
-    private static void AddToBatch(EventLoop loop, IActorRef router, ClientRequest request, HttpCall call)
+    private static void AddToBatch(EventLoop loop, IActorRef router, RouterRequest request)
     {
-        (_batch.Requests ??= new()).Add(router, new RouterRequest(0, request, request.Timeout, call));
+        (_batch.Requests ??= new()).Add(router, request);
         if (_batch.IsFlushScheduled) return;
         _batch.IsFlushScheduled = true;
         loop.Post(LoopStage.Send, static requests =>

@@ -15,10 +15,7 @@ namespace AkkaKv.Node;
 /// <para>Each batch is a pending call of the <see cref="RouterHandle"/>. If the actor system stops before it replies, writes report an
 /// unknown outcome, and reads are sent to the next router.</para>
 /// </remarks>
-/// <param name="traffic">The node's limits and routers.</param>
-/// <param name="loop">The only loop that may call this link.</param>
-/// <param name="windows">The limits of each <see cref="RequestWindow"/>.</param>
-internal sealed class RouterLink(Traffic traffic, EventLoop loop, IEnumerable<WindowLimits> windows)
+internal sealed class RouterLink
 {
     private const int KeptCalls = 1024;
 
@@ -28,8 +25,9 @@ internal sealed class RouterLink(Traffic traffic, EventLoop loop, IEnumerable<Wi
     /// <summary>How long a batch may keep growing.</summary>
     private static readonly TimeSpan GatherLimit = TimeSpan.FromMicroseconds(500);
 
-    private readonly RouterHandle _router = traffic.Router;
-    private readonly Window[] _windows = [.. windows.Select(limits => new Window(limits))];
+    private readonly Admission _admission;
+    private readonly RouterHandle _router;
+    private readonly Window[] _windows;
     private readonly Stack<Call> _free = new();
     private readonly List<Call> _admitted = [];
     private readonly Outgoing<RouterRequest> _outgoing = new();
@@ -42,7 +40,18 @@ internal sealed class RouterLink(Traffic traffic, EventLoop loop, IEnumerable<Wi
     private int _gathered;
     private long _gatheringSince;
 
-    public EventLoop Loop => loop;
+    /// <param name="traffic">The node's limits and routers.</param>
+    /// <param name="loop">The only loop that may call this link.</param>
+    /// <param name="windows">The limits of each <see cref="RequestWindow"/>.</param>
+    public RouterLink(Traffic traffic, EventLoop loop, IEnumerable<WindowLimits> windows)
+    {
+        _admission = traffic.Admission;
+        _router = traffic.Router;
+        _windows = [.. windows.Select(limits => new Window(limits, new WaitQueue<Call>(HasRoomFor, Start, Expire)))];
+        Loop = loop;
+    }
+
+    public EventLoop Loop { get; }
 
     public ValueTask<ClientReply> SendAsync(RequestWindow window, IProtocolMessage request, TimeSpan timeout)
     {
@@ -50,7 +59,7 @@ internal sealed class RouterLink(Traffic traffic, EventLoop loop, IEnumerable<Wi
         call.Request = request;
         call.Window = _windows[(int)window];
         call.Deadline = Environment.TickCount64 + (long)timeout.TotalMilliseconds;
-        call.Window.Waiting.Enqueue(call);
+        call.Window.Waiting.Add(call, call.Deadline);
         _waitingCount++;
         ScheduleFlush();
         return call.Reply;
@@ -83,7 +92,9 @@ internal sealed class RouterLink(Traffic traffic, EventLoop loop, IEnumerable<Wi
         var now = Environment.TickCount64;
         foreach (var window in _windows)
         {
-            if (window.Waiting.Count > 0) Admit(window, now);
+            if (window.Waiting.Count == 0) continue;
+            window.ReadLimit = window.Limits.ReadLimit(_router.Reads);
+            window.Waiting.Advance(now, window.Limits.RoomFor(window.InFlight, _admission));
         }
 
         if (_admitted.Count == 0) return;
@@ -92,28 +103,20 @@ internal sealed class RouterLink(Traffic traffic, EventLoop loop, IEnumerable<Wi
         new Exchange(this, calls).Send(now);
     }
 
-    /// <summary>Moves the requests for which a window has room to the next batch, and fails those that have expired.</summary>
-    private void Admit(Window window, long now)
-    {
-        var room = window.Limits.RoomFor(window.InFlight, traffic.Admission);
-        var readLimit = window.Limits.ReadLimit(_router.Reads);
-        while (window.Waiting.TryPeek(out var call))
-        {
-            var isExpired = call.Deadline <= now;
-            if (!isExpired && (room <= 0 || (!call.IsWrite && window.ReadsInFlight >= readLimit))) return;
-            window.Waiting.Dequeue();
-            _waitingCount--;
-            if (isExpired)
-            {
-                call.Complete(traffic.Router.Refuse(OverloadReason.Expired));
-                continue;
-            }
+    private static bool HasRoomFor(Call call) => call.IsWrite || call.Window.ReadsInFlight < call.Window.ReadLimit;
 
-            _admitted.Add(call);
-            room--;
-            window.InFlight++;
-            if (!call.IsWrite) window.ReadsInFlight++;
-        }
+    private void Start(Call call, long now)
+    {
+        _waitingCount--;
+        _admitted.Add(call);
+        call.Window.InFlight++;
+        if (!call.IsWrite) call.Window.ReadsInFlight++;
+    }
+
+    private void Expire(Call call, long now)
+    {
+        _waitingCount--;
+        call.Complete(_router.Refuse(OverloadReason.Expired));
     }
 
     private static void Finish(Call call, ClientReply reply)
@@ -134,11 +137,13 @@ internal sealed class RouterLink(Traffic traffic, EventLoop loop, IEnumerable<Wi
     }
 
     /// <summary>This loop's requests of one <see cref="RequestWindow"/>.</summary>
-    private sealed class Window(WindowLimits limits)
+    private sealed class Window(WindowLimits limits, WaitQueue<Call> waiting)
     {
         public WindowLimits Limits => limits;
 
-        public Queue<Call> Waiting { get; } = new();
+        public WaitQueue<Call> Waiting => waiting;
+
+        public int ReadLimit { get; set; }
 
         public int InFlight { get; set; }
 

@@ -9,4 +9,8 @@ namespace AkkaKv.Node;
 /// <param name="Remaining">The time left until the client's deadline; null for the node's default timeout.</param>
 /// <param name="ReplyTo">If set, receives the bare reply instead. Not for a <see cref="MultiRequest"/>.</param>
 internal readonly record struct RouterRequest(ulong Number, IProtocolMessage Request, TimeSpan? Remaining, IActorRef? ReplyTo = null)
-    : INoSerializationVerificationNeeded;
+    : INoSerializationVerificationNeeded
+{
+    /// <summary>True if the sender holds a <see cref="RequestTicket"/> for it. Otherwise, the router admits it.</summary>
+    public bool IsAdmitted { get; init; }
+}

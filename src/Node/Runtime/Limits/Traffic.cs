@@ -32,8 +32,9 @@ internal sealed class Traffic : IEventLoops, IDisposable
         Memory = memory;
         Load = new RecentLoad(time);
         HotKeys = new HotKeys(time);
-        Monitor = new RequestMonitor(context, Admission);
-        Messages = new MessageGate(context, Monitor, Admission);
+        Monitor = new RequestMonitor(settings.Name, settings.Telemetry, context.Meters, () => context.Access.Policy, Admission, time);
+        Messages = new MessageGate(Monitor);
+        UserMeters.Show(context.Meters.Meter, Monitor);
     }
 
     /// <summary>The threads that run the actors of the request path. Each store, and so each key, belongs to one of them.</summary>

@@ -72,6 +72,36 @@ public sealed class AdmissionTests
         Assert.Equal(Maximum, _admission.Limit);
     }
 
+    [Theory]
+    [InlineData(1, Maximum)]
+    [InlineData(1_000, Maximum * 4 / 5)]
+    public void Failure_should_count_only_if_it_was_slow(int milliseconds, int limit)
+    {
+        Fill();
+        for (var interval = 0; interval < 2; interval++)
+        {
+            _time.Advance(TimeSpan.FromMilliseconds(100));
+            var permit = default(AdmissionPermit);
+            _admission.TryEnter(ref permit, isExempt: true);
+            _admission.Release(permit, milliseconds, isError: true);
+        }
+
+        Assert.Equal(limit, _admission.Limit);
+    }
+
+    [Fact]
+    public void Quick_failure_should_not_hide_a_standing_queue()
+    {
+        Fill();
+        Pass(1_000);
+        var permit = default(AdmissionPermit);
+        _admission.TryEnter(ref permit, isExempt: true);
+        _admission.Release(permit, milliseconds: 0, isError: true);
+        Pass(1_000);
+
+        Assert.Equal(Maximum * 4 / 5, _admission.Limit);
+    }
+
     [Fact]
     public void Bound_should_be_back_within_some_seconds_after_the_queue_has_gone()
     {

@@ -37,6 +37,7 @@ internal sealed class Admission
     private readonly AdaptiveLimit _requests;
     private readonly AdaptiveLimit _large;
     private readonly int _pacedLimit;
+    private readonly double _queueMilliseconds;
     private int _count;
     private int _pacedCount;
     private long _bytes;
@@ -51,6 +52,7 @@ internal sealed class Admission
         _requests = new AdaptiveLimit(MinimumRequests, maximum, queueTime, time);
         _large = new AdaptiveLimit(MinimumBytes, bytesLimit, LargeFactor * queueTime, time);
         _pacedLimit = Math.Max(1, maximum / 4);
+        _queueMilliseconds = queueTime.TotalMilliseconds;
         Paced = new PacedKeys(time);
     }
 
@@ -84,6 +86,13 @@ internal sealed class Admission
     public bool IsPaced(IProtocolMessage request) =>
         !Paced.IsEmpty && request is ClientRequest single && Paced.Contains(Token.Of(single.Key.Span));
 
+    /// <summary>Adds a request to its permit under the limit that applies to it, or returns its rejection.</summary>
+    public Overloaded? Enter(IProtocolMessage request, ref AdmissionPermit permit)
+    {
+        if (IsPaced(request)) return TryEnterPaced(ref permit) ? null : Overloaded.Of(OverloadReason.HotKey);
+        return TryEnter(ref permit, IsExempt(request)) ? null : Overloaded.Of(OverloadReason.Requests);
+    }
+
     /// <summary>Adds one request to a permit, or returns false.</summary>
     /// <param name="permit">The request's permit.</param>
     /// <param name="isExempt">True for a request that counts toward the limit, but is never rejected.</param>
@@ -100,7 +109,7 @@ internal sealed class Admission
     }
 
     /// <summary>Adds one request for a paced key to a permit, or returns false.</summary>
-    public bool TryEnterPaced(ref AdmissionPermit permit)
+    private bool TryEnterPaced(ref AdmissionPermit permit)
     {
         if (Interlocked.Increment(ref _pacedCount) > _pacedLimit)
         {
@@ -130,8 +139,10 @@ internal sealed class Admission
     /// <summary>Releases a permit, and adapts the limits that it has used to its request's latency.</summary>
     /// <param name="permit">The permit.</param>
     /// <param name="milliseconds">The latency; null if the request was abandoned.</param>
-    public void Release(AdmissionPermit permit, long? milliseconds = null)
+    /// <param name="isError">True if the request has failed. A quick failure does not show that there is no queue.</param>
+    public void Release(AdmissionPermit permit, long? milliseconds = null, bool isError = false)
     {
+        if (isError && milliseconds <= _queueMilliseconds) milliseconds = null;
         if (permit.PacedRequests > 0) Interlocked.Add(ref _pacedCount, -permit.PacedRequests);
         if (permit.Requests > 0)
         {

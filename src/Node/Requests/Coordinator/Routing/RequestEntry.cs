@@ -2,11 +2,11 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Validates and admits the requests of all interfaces, decides if they need a router, and completes the responses.</summary>
+/// <summary>Validates the requests of all interfaces, decides if they need a router, and completes the responses.</summary>
 /// <remarks>
 /// <code>
-/// HTTP, actors, Redis   ->  RequestRouter: Validate, Admit       ->  a coordinator on any node  ->  Complete
-/// a client's lane       ->  DirectTokenOf, Admit                 ->  the local coordinator      ->  Complete
+/// HTTP, actors, Redis   ->  RequestRouter: Validate  ->  a coordinator on any node  ->  Complete
+/// a client's lane       ->  DirectTokenOf            ->  the local coordinator      ->  Complete
 ///                           otherwise PrepareForRouter, and as above
 /// </code>
 /// <para>A router's job is to retry at another owner, which a client with lanes does itself. Pure, and without state of its own.</para>
@@ -23,13 +23,9 @@ internal sealed class RequestEntry(RequestRouterEnvironment environment)
         ?? RequestCheck.ValidateFeatures(request, environment.AllNodesSupport)
         ?? RequestCheck.ValidateRetry(request, ring);
 
-    /// <summary>Adds a valid request to its permit, or returns its rejection.</summary>
-    public Overloaded? Admit(IProtocolMessage request, ref AdmissionPermit permit)
-    {
-        var admission = environment.Admission;
-        if (admission.IsPaced(request)) return admission.TryEnterPaced(ref permit) ? null : Refuse(OverloadReason.HotKey);
-        return admission.TryEnter(ref permit, Admission.IsExempt(request)) ? null : Refuse(OverloadReason.Requests);
-    }
+    /// <summary>Adds a valid request that has no ticket to a permit, or returns its rejection.</summary>
+    public Overloaded? Admit(IProtocolMessage request, ref AdmissionPermit permit) =>
+        environment.Admission.Enter(request, ref permit) is { } full ? environment.Meters.Refuse(full) : null;
 
     /// <summary>The token of a valid request that this node coordinates. Null for any other request, which a router must handle.</summary>
     public Token? DirectTokenOf(IProtocolMessage request, Ring ring)
@@ -84,8 +80,6 @@ internal sealed class RequestEntry(RequestRouterEnvironment environment)
 
     private static bool IsOrdinaryWrite(IProtocolMessage request, Ring ring) =>
         request is WriteRequest write && !ring.Conflicts.IsStrong(write.Key.Span);
-
-    private Overloaded Refuse(OverloadReason reason) => environment.Meters.Refuse(Overloaded.Of(reason));
 
     private NotEnoughReplicas Explain(NotEnoughReplicas failure, IProtocolMessage request, Ring ring)
     {

@@ -129,10 +129,12 @@ internal sealed class RequestRouter<TClient>
     /// <param name="request">A <see cref="ClientRequest"/>, a vector of reads or steps, a listing or a scan.</param>
     /// <param name="client">Identifies the client to respond to.</param>
     /// <param name="remaining">The client's remaining timeout; null for the node's default.</param>
-    public void Accept(IProtocolMessage request, TClient client, TimeSpan? remaining)
+    /// <param name="isAdmitted">True if the client's ticket already counts the request.</param>
+    public void Accept(IProtocolMessage request, TClient client, TimeSpan? remaining, bool isAdmitted = false)
     {
         var permit = default(AdmissionPermit);
-        var failure = _entry.Validate(request, _ring) ?? _writers.Validate(request, _ring!) ?? _entry.Admit(request, ref permit);
+        var failure = _entry.Validate(request, _ring) ?? _writers.Validate(request, _ring!);
+        if (!isAdmitted) failure ??= _entry.Admit(request, ref permit);
         _environment.Meters.Limits.ReportIfValueTooLarge(failure);
         if (failure is not null)
         {
@@ -221,7 +223,8 @@ internal sealed class RequestRouter<TClient>
 
     /// <summary>False for a paced key, which is slow at every owner.</summary>
     private bool IsFirstForwardedRead(RoutedRequest<TClient> routed) =>
-        routed is { Tried: null, Permit.PacedRequests: 0 } && routed.Target != _environment.Self && routed.IsOrdinaryRead(_ring!);
+        routed.Tried is null && routed.Target != _environment.Self && routed.IsOrdinaryRead(_ring!)
+        && !_environment.Admission.IsPaced(routed.Request);
 
     private void HedgeSlowReads(long now)
     {
