@@ -23,9 +23,6 @@ internal sealed class KeyWindows(TimeProvider time, Action<PendingRequest> grant
     /// <summary>Applies to a key's reads and to its writes separately.</summary>
     public const int Size = 4;
 
-    /// <summary>Pacing hardly delays the reads of smaller records.</summary>
-    public const int CostlyReadBytes = 8 * 1024;
-
     private readonly PacedKeys _paced = new(time);
 
     /// <summary>The keys with a granted request.</summary>
@@ -37,14 +34,7 @@ internal sealed class KeyWindows(TimeProvider time, Action<PendingRequest> grant
             ? Overloaded.Of(OverloadReason.HotKey)
             : null;
 
-    public void OnReply(PendingRequest request, ClientReply reply)
-    {
-        _paced.Observe(request.Token, reply);
-
-        // A client that only reads does not see the writes for which the coordinator continues to pace the key.
-        if (reply is Found { Versions.Length: > 1 } found && found.Versions.Sum(version => version.Value.Length) >= CostlyReadBytes)
-            _paced.Extend(request.Token);
-    }
+    public void OnReply(PendingRequest request, ClientReply reply) => _paced.Observe(request.Token, reply);
 
     /// <summary>Returns false if a request may be sent now. One that follows an unanswered attempt always may.</summary>
     public bool TryHold(PendingRequest request)

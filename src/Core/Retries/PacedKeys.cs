@@ -1,6 +1,6 @@
 namespace AkkaKv.Protocol;
 
-/// <summary>Learns from responses which keys their coordinators pace, because they have many siblings. Thread-safe.</summary>
+/// <summary>Remembers the keys that their coordinators report as paced, because they have many siblings. Thread-safe.</summary>
 /// <remarks>While their requests wait, they must not occupy the limits that clients and nodes apply to all keys together.</remarks>
 internal sealed class PacedKeys(TimeProvider time)
 {
@@ -27,22 +27,17 @@ internal sealed class PacedKeys(TimeProvider time)
     public static bool BeginsPacing(ClientReply reply) =>
         reply is WriteDone { Siblings: >= ManySiblings } or Found { Versions.Length: >= ManyReadSiblings } or TooManySiblings;
 
-    /// <summary>True for a response at which a coordinator continues to pace its key.</summary>
-    public static bool ContinuesPacing(ClientReply reply) => reply is WriteDone { Siblings: > 1 } || BeginsPacing(reply);
-
-    /// <summary>False for the usual responses, which <see cref="Observe"/> ignores.</summary>
-    public static bool IsEvidence(ClientReply reply) => ContinuesPacing(reply) || reply is Overloaded { IsForOneKey: true };
+    /// <summary>True if a response shows that its key is paced. Old nodes do not set the flag, so their sibling counts are used.</summary>
+    public static bool IsEvidence(ClientReply reply) => reply.IsPaced || reply is Overloaded { IsForOneKey: true } || BeginsPacing(reply);
 
     public void Observe(Token token, ClientReply reply)
     {
-        if (BeginsPacing(reply) || reply is Overloaded { IsForOneKey: true }) Add(token);
-        else if (ContinuesPacing(reply)) Extend(token);
-    }
-
-    /// <summary>Keeps a key for longer if it is already known.</summary>
-    public void Extend(Token token)
-    {
-        if (Contains(token)) Add(token);
+        if (!IsEvidence(reply)) return;
+        lock (_gate)
+        {
+            var others = Array.FindAll(_keys, key => key.Token != token && IsRecent(key));
+            if (others.Length < KeyLimit) _keys = [.. others, (token, time.GetTimestamp())];
+        }
     }
 
     public bool Contains(Token token)
@@ -58,15 +53,6 @@ internal sealed class PacedKeys(TimeProvider time)
         }
 
         return false;
-    }
-
-    private void Add(Token token)
-    {
-        lock (_gate)
-        {
-            var others = Array.FindAll(_keys, key => key.Token != token && IsRecent(key));
-            if (others.Length < KeyLimit) _keys = [.. others, (token, time.GetTimestamp())];
-        }
     }
 
     private bool IsRecent((Token Token, long SeenAt) key) => time.GetElapsedTime(key.SeenAt) < Linger;

@@ -145,6 +145,7 @@ internal static class ClientCodec
             UnseenReplaced = (uint)done.UnseenReplaced,
             Siblings = (uint)done.Siblings,
             IsRemote = done.IsRemote,
+            IsPaced = done.IsPaced,
             Number = NumberOf(done),
         };
         wire.Replicas.AddRange(done.Replicas);
@@ -179,6 +180,7 @@ internal static class ClientCodec
             IsSloppy = found.IsSloppy,
             IsAgreed = found.IsAgreed,
             IsRemote = found.IsRemote,
+            IsPaced = found.IsPaced,
         };
         wire.Versions.AddRange(found.Versions.Select(ToWire));
         wire.Replicas.AddRange(found.Replicas);
@@ -191,6 +193,7 @@ internal static class ClientCodec
     {
         IsAgreed = wire.IsAgreed,
         IsRemote = wire.IsRemote,
+        IsPaced = wire.IsPaced,
         Replicas = [.. wire.Replicas],
     };
 
@@ -279,6 +282,7 @@ internal static class ClientCodec
             UnseenReplaced = (int)wire.UnseenReplaced,
             Siblings = (int)wire.Siblings,
             IsRemote = wire.IsRemote,
+            IsPaced = wire.IsPaced,
         });
 
     public static ByteString ToWire(Guid bits) => ByteString.CopyFrom(bits.ToByteArray());

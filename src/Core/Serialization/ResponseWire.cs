@@ -16,6 +16,7 @@ internal static class ResponseWire
         writer.Number(Wire.WriteDone.NumberFieldNumber, (ulong)ClientCodec.NumberOf(done));
         writer.Number(Wire.WriteDone.SiblingsFieldNumber, (uint)done.Siblings);
         writer.Flag(Wire.WriteDone.IsRemoteFieldNumber, done.IsRemote);
+        writer.Flag(Wire.WriteDone.IsPacedFieldNumber, done.IsPaced);
     }
 
     public static Written ReadWritten(WireReader reader)
@@ -28,6 +29,7 @@ internal static class ResponseWire
             UnseenReplaced = parts.UnseenReplaced,
             Siblings = parts.Siblings,
             IsRemote = parts.IsRemote,
+            IsPaced = parts.IsPaced,
         };
     }
 
@@ -41,6 +43,7 @@ internal static class ResponseWire
             UnseenReplaced = parts.UnseenReplaced,
             Siblings = parts.Siblings,
             IsRemote = parts.IsRemote,
+            IsPaced = parts.IsPaced,
         };
     }
 
@@ -60,6 +63,7 @@ internal static class ResponseWire
         writer.Flag(Wire.Found.IsSloppyFieldNumber, found.IsSloppy);
         writer.Flag(Wire.Found.IsAgreedFieldNumber, found.IsAgreed);
         writer.Flag(Wire.Found.IsRemoteFieldNumber, found.IsRemote);
+        writer.Flag(Wire.Found.IsPacedFieldNumber, found.IsPaced);
         WriteNames(ref writer, Wire.Found.ReplicasFieldNumber, found.Replicas);
     }
 
@@ -69,6 +73,7 @@ internal static class ResponseWire
         ReadOnlyMemory<byte> context = default;
         var (etag, version, isSloppy, isAgreed) = ("", "", false, false);
         var isRemote = false;
+        var isPaced = false;
         List<string>? replicas = null;
         while (reader.Next())
         {
@@ -95,6 +100,9 @@ internal static class ResponseWire
                 case (Wire.Found.IsRemoteFieldNumber, WireType.Varint):
                     isRemote = reader.Flag();
                     break;
+                case (Wire.Found.IsPacedFieldNumber, WireType.Varint):
+                    isPaced = reader.Flag();
+                    break;
                 case (Wire.Found.ReplicasFieldNumber, WireType.Bytes):
                     (replicas ??= []).Add(reader.Text());
                     break;
@@ -108,6 +116,7 @@ internal static class ResponseWire
         {
             IsAgreed = isAgreed,
             IsRemote = isRemote,
+            IsPaced = isPaced,
             Replicas = Named(replicas),
         };
     }
@@ -250,6 +259,9 @@ internal static class ResponseWire
                     case (Wire.WriteDone.IsRemoteFieldNumber, WireType.Varint):
                         IsRemote = reader.Flag();
                         break;
+                    case (Wire.WriteDone.IsPacedFieldNumber, WireType.Varint):
+                        IsPaced = reader.Flag();
+                        break;
                     default:
                         reader.Skip();
                         break;
@@ -272,5 +284,7 @@ internal static class ResponseWire
         public int Siblings { get; }
 
         public bool IsRemote { get; }
+
+        public bool IsPaced { get; }
     }
 }

@@ -84,16 +84,15 @@ public sealed class KeyWindowsTests
     }
 
     [Theory]
-    [InlineData(PacedKeys.ManyReadSiblings, 1, true)]
-    [InlineData(2, KeyWindows.CostlyReadBytes, true)]
-    [InlineData(2, 1, false)]
-    [InlineData(1, KeyWindows.CostlyReadBytes, false)]
-    public void Reads_of_many_or_large_siblings_should_keep_the_window(int siblings, int valueBytes, bool isKept)
+    [InlineData(PacedKeys.ManyReadSiblings, false, true)]
+    [InlineData(2, true, true)]
+    [InlineData(2, false, false)]
+    public void Reads_that_are_marked_or_find_many_siblings_should_keep_the_window(int siblings, bool isPaced, bool isKept)
     {
-        var version = new VersionedValue(new byte[valueBytes], "", IsDeleted: false, "v");
+        var version = new VersionedValue(default, "", IsDeleted: false, "v");
         _nodes.Advance(PacedKeys.Linger / 2);
         _ = _nodes.Get(0, 2);
-        _nodes.Respond(_nodes.Next<Get>(), new Found([.. Enumerable.Repeat(version, siblings)], default, "e", "v", IsSloppy: false));
+        _nodes.Respond(_nodes.Next<Get>(), new Found([.. Enumerable.Repeat(version, siblings)], default, "e", "v", IsSloppy: false) { IsPaced = isPaced });
         _nodes.Advance(PacedKeys.Linger / 2);
 
         for (var read = 0; read <= KeyWindows.Size; read++) _ = _nodes.Get(0, 2);

@@ -21,17 +21,41 @@ public sealed class PacedKeysTests
     }
 
     [Theory]
-    [InlineData(1, false)]
-    [InlineData(2, true)]
-    public void Key_should_stay_marked_only_while_writes_leave_siblings(int siblings, bool isMarked)
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Key_should_stay_marked_only_while_its_coordinator_reports_it(bool isMarked)
     {
         _keys.Observe(Key, WithSiblings(PacedKeys.ManySiblings));
         _time.Advance(PacedKeys.Linger / 2);
-        _keys.Observe(Key, WithSiblings(siblings));
+        _keys.Observe(Key, WithSiblings(2) with { IsPaced = isMarked });
         _time.Advance(PacedKeys.Linger / 2);
 
         Assert.Equal(isMarked, _keys.Contains(Key));
         Assert.Equal(!isMarked, _keys.IsEmpty);
+    }
+
+    [Fact]
+    public void Many_siblings_from_an_old_node_should_mark_a_key()
+    {
+        _keys.Observe(Key, WithSiblings(PacedKeys.ManySiblings));
+
+        Assert.True(_keys.Contains(Key));
+    }
+
+    [Fact]
+    public void Flag_should_survive_both_codecs()
+    {
+        ClientReply[] replies =
+        [
+            WithSiblings(2) with { IsPaced = true }, new Deleted(default, "e", "v") { IsPaced = true },
+            new Found([], default, "e", "v", IsSloppy: false) { IsPaced = true },
+        ];
+
+        Assert.All(replies, reply => Assert.True(RoundTrip(reply).IsPaced));
+        Assert.All(RoundTrip(new MultiReply([.. replies])).Replies, reply => Assert.True(reply.IsPaced));
+
+        static T RoundTrip<T>(T reply)
+            where T : ClientReply => (T)ProtocolCodec.Decode(ProtocolCodec.KindOf(reply), ProtocolCodec.Encode(reply));
     }
 
     [Fact]

@@ -261,6 +261,9 @@ public abstract record ClientReply : IProtocolMessage
     /// </summary>
     public bool IsRemote { get; init; }
 
+    /// <summary>True if the coordinator paces the key (<see cref="PacedKeys"/>). Always false from nodes before version 0.5.0.</summary>
+    internal bool IsPaced { get; init; }
+
     /// <summary>Formats the response for logs, with its key as text.</summary>
     protected virtual bool PrintMembers(StringBuilder builder)
     {

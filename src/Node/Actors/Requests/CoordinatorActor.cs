@@ -136,9 +136,8 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
         _coordinator.Spans.End(ticket, reply);
         if (_clients.Remove(ticket, out var client))
         {
-            _toClients.Add(client.Sender, new WorkResponse(client.Number, reply));
+            _toClients.Add(client.Sender, new WorkResponse(client.Number, _queue.OnAnswered(ticket, client.Request, reply)));
             for (var count = RequestsAnsweredBy(reply); count > 0; count--) Measure(KindOf(client.Request), client.StartedAt, reply);
-            _queue.OnAnswered(ticket, client.Request, reply);
         }
 
         if (reply is not PlainReply) Warn(reply);

@@ -73,11 +73,11 @@ internal sealed class CoordinatorQueue
 
     public void OnReplicaResponse(ulong number, ReplicaReply reply) => _largeReads.OnResponse(number, reply);
 
-    /// <summary>A client has its response.</summary>
-    public void OnAnswered(ulong ticket, IProtocolMessage request, ClientReply reply)
+    /// <summary>Returns the response for a client, marked if its key is paced.</summary>
+    public ClientReply OnAnswered(ulong ticket, IProtocolMessage request, ClientReply reply)
     {
         _largeReads.OnAnswered(ticket);
-        _pacer.OnResponse(ticket, request, reply, _coordinator.Now);
+        return _pacer.OnResponse(ticket, request, reply, _coordinator.Now);
     }
 
     private static bool MayAddSibling(WriteRequest write, Ring ring)

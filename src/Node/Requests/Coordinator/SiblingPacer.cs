@@ -35,6 +35,9 @@ internal sealed class SiblingPacer(Func<RowId, int?> sizeOf, SpareRate rate, int
     /// <summary>The waiting requests that a key keeps on a full node. They leave room for other keys under the lowest limit.</summary>
     public const int KeptOnFullNode = Admission.MinimumRequests / 2;
 
+    /// <summary>Pacing hardly delays the reads of smaller records.</summary>
+    public const int CostlyReadBytes = 8 * 1024;
+
     /// <summary>How long a key is paced after the last response with siblings.</summary>
     private const int LingerMilliseconds = 1_000;
 
@@ -57,12 +60,17 @@ internal sealed class SiblingPacer(Func<RowId, int?> sizeOf, SpareRate rate, int
 
     public bool IsPaced(RowId row, long now) => _keys.TryGetValue(row, out var key) && now < key.PacedUntil;
 
-    /// <summary>Begins or continues to pace a key if a response shows siblings.</summary>
-    public void OnResponse(ulong ticket, IProtocolMessage request, ClientReply reply, long now)
+    /// <summary>Begins or continues to pace a key if a response shows siblings. Returns the response, marked if the key is paced.</summary>
+    public ClientReply OnResponse(ulong ticket, IProtocolMessage request, ClientReply reply, long now)
     {
         _running.End(ticket);
-        if (!PacedKeys.ContinuesPacing(reply) || request is not ClientRequest answered) return;
-        if (Find(RowId.Of(answered.Key), isAdded: PacedKeys.BeginsPacing(reply)) is { } key) key.PacedUntil = now + LingerMilliseconds;
+        var showsSiblings = reply is WriteDone { Siblings: > 1 } or Found { Versions.Length: > 1 } or TooManySiblings;
+        if (!showsSiblings || request is not ClientRequest answered) return reply;
+        var beginsPacing = PacedKeys.BeginsPacing(reply);
+        if (Find(RowId.Of(answered.Key), isAdded: beginsPacing) is not { } key) return reply;
+        if (beginsPacing || reply is WriteDone) key.PacedUntil = now + LingerMilliseconds;
+        else if (now >= key.PacedUntil || ValueBytesOf((Found)reply) < CostlyReadBytes) return reply;
+        return reply with { IsPaced = true };
     }
 
     /// <summary>Returns false if a request may start now. A write that replaces all siblings always may.</summary>
@@ -129,6 +137,8 @@ internal sealed class SiblingPacer(Func<RowId, int?> sizeOf, SpareRate rate, int
             if (now >= key.PacedUntil && key.Count == 0) _keys.Remove(row);
         }
     }
+
+    private static int ValueBytesOf(Found found) => found.Versions.Sum(version => version.Value.Length);
 
     private static bool IsLate(Queue<PacedRequest> queue, long now) =>
         queue.TryPeek(out var oldest) && now >= Math.Min(oldest.Deadline, oldest.ArrivedAt + LongestWaitMilliseconds);

@@ -41,6 +41,31 @@ public sealed class SiblingPacerTests
         Assert.Equal([SiblingPacer.ManySiblings + 1UL], TakeUntil(Start, TurnMilliseconds));
     }
 
+    [Theory]
+    [InlineData(0, 2, SiblingPacer.CostlyReadBytes, true)]
+    [InlineData(0, 2, 1, false)]
+    [InlineData(0, 1, SiblingPacer.CostlyReadBytes, false)]
+    [InlineData(1_000, 2, SiblingPacer.CostlyReadBytes, false)]
+    [InlineData(1_000, PacedKeys.ManyReadSiblings, 1, true)]
+    public void Read_should_be_marked_only_while_pacing_delays_it(int milliseconds, int siblings, int valueBytes, bool isMarked)
+    {
+        ReportSiblings(SiblingPacer.ManySiblings, Start);
+        var version = new VersionedValue(new byte[valueBytes], "", IsDeleted: false, "v");
+        var found = new Found([.. Enumerable.Repeat(version, siblings)], default, "e", "v", IsSloppy: false);
+
+        Assert.Equal(isMarked, _pacer.OnResponse(ticket: 0, Read, found, Start + milliseconds).IsPaced);
+    }
+
+    [Fact]
+    public void Writes_should_be_marked_from_many_siblings_until_they_leave_none()
+    {
+        int[] siblings = [2, SiblingPacer.ManySiblings, 2, 0];
+
+        var replies = siblings.Select(count => _pacer.OnResponse(ticket: 0, Write, new Written(default, "", "") { Siblings = count }, Start));
+
+        Assert.Equal([false, true, true, false], replies.Select(reply => reply.IsPaced));
+    }
+
     [Fact]
     public void Key_at_its_sibling_limit_should_be_paced()
     {
