@@ -114,6 +114,8 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
         _lastReceivedAt = _lastAckAt = Now;
     }
 
+    private sealed record BacklogTurn(Action Take) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 

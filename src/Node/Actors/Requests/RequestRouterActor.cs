@@ -13,7 +13,7 @@ namespace AkkaKv.Node;
 /// <para>Each further event loop has a router of its own, for the requests on its keys (<see cref="Routers"/>). That only saves thread
 /// switches: any router can route a request for any key.</para>
 /// <code>
-/// any ActorRequest         from an application   -> ClientActor, which sends it back in order, as one of the next four
+/// any ActorRequest         from an application   -> ClientActor, which admits it and sends it back in order
 /// Put, Get, Delete, Scan   from any actor        -> ClientReply to its sender
 /// ListKeys                 from any actor        -> ClientReply to its sender, from a coordinator on this node
 /// MultiGet, MultiPut       from any actor        -> MultiRequestActor, which sends back one RouterRequest per key
@@ -22,7 +22,6 @@ namespace AkkaKv.Node;
 /// RouterRequest            from a listener       -> WorkResponse(ClientReply) to its sender, or ClientReply to its ReplyTo
 /// WorkResponse             from a coordinator    -> the client, or a retry at the next owner
 /// Batch                    of RouterRequest or WorkResponse
-/// BacklogTurn              starts actors' requests that have waited for fair admission
 /// PeerQuiet                checks whether that peer is silent
 /// PeerLost                 retries that peer's requests at the next owner
 /// RingChanged              applies to new requests, and to those waiting for a newer ring
@@ -45,7 +44,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
     private readonly IActorRef? _multi;
     private readonly Sweeper<Sweep> _sweeper = new(TimeSpan.FromMilliseconds(5));
     private readonly PeerTable _peers;
-    private readonly ActorRequests _actors;
+    private readonly ActorClients _actors;
     private long _sentCount;
 
     public RequestRouterActor(
@@ -67,10 +66,10 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
             Ring = node.Ring,
         };
         _multi = loop == 0 ? Context.ActorOf(MultiRequestActor.Props(Self, node, peers, traffic), "multi") : null;
-        _actors = new ActorRequests(traffic, Self, OnRouterRequest, node.Settings.RequestTimeout);
-        var ordered = loop == 0 ? StartClientActor() : ActorRefs.Nobody;
-        Receive<IClientRequest>(request => ActorRequests.IsNew(request, Sender), ordered.Forward);
-        Receive<IClientRequest>(_ => Sender is ActorCall, request => _actors.Send(request, Sender));
+        var options = new AkkaKvOptions { Timeout = node.Settings.RequestTimeout, TimeProvider = node.Time };
+        _actors = new ActorClients(Self, options, path, traffic.Messages);
+        var ordered = loop == 0 ? Context.ActorOf(ClientActor.Props(options, _actors.ClientOf, Self), "actors") : ActorRefs.Nobody;
+        Receive<IClientRequest>(request => ActorClients.IsNew(request, Sender), ordered.Forward);
         Receive<MultiRequest>(request => Split(request, new Client(Sender, null)));
         Receive<Transact>(request => Run(request, new Client(Sender, null), request.Timeout));
         Receive<RouterRequest>(OnRouterRequest);
@@ -88,7 +87,6 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
             foreach (var request in batch.Span) OnRouterRequest(request);
             batch.Dispose();
         });
-        Receive<BacklogTurn>(turn => turn.Take());
         Receive<PeerQuiet>(quiet => _router.OnPeerQuiet(quiet.Peer));
         Receive<PeerLost>(lost => _router.OnPeerLost(lost.Replica));
         Receive<RingChanged>(changed => _router.Ring = changed.Ring);
@@ -157,7 +155,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
     protected override bool AroundReceive(Receive receive, object message)
     {
         // The mailbox adds the sending thread's span to every request, but listeners decide for themselves what to trace.
-        if (message is TracedRequest { Request: IClientRequest request } && !ActorRequests.IsNew(request, Sender)) message = request;
+        if (message is TracedRequest { Request: IClientRequest request } && !ActorClients.IsNew(request, Sender)) message = request;
         var isHandled = base.AroundReceive(receive, message);
         _toCoordinators.Flush(Self);
         _toLanes.Flush(Self);
@@ -172,12 +170,6 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
         _router.Close();
         _peers.ClearSilent();
         _actors.Close();
-    }
-
-    private IActorRef StartClientActor()
-    {
-        var options = new AkkaKvOptions { Timeout = _node.Settings.RequestTimeout, TimeProvider = _node.Time };
-        return Context.ActorOf(ClientActor.Props(options, new ActorClients(Self, options, _path).ClientOf, Self), "actors");
     }
 
     private void OnRouterRequest(RouterRequest request)

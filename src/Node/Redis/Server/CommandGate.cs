@@ -32,7 +32,7 @@ internal sealed class CommandGate(RedisSession session, Action resume)
     public long BytesPerSecond => _monitor.LimiterOf(Source)?.Limit.BytesPerSecond ?? 0;
 
     /// <summary>It holds at most one command. The others wait in the connection's input.</summary>
-    private RequestBacklog<object?> Backlog => field ??= new(_monitor, Post, TakeTurn);
+    private RequestBacklog Backlog => field ??= new(_monitor, Post, TakeTurn);
 
     private RequestSource Source => session.Client.Connection.SourceOf(session.Caller, session.Client.Remote.Address);
 
@@ -118,7 +118,7 @@ internal sealed class CommandGate(RedisSession session, Action resume)
         if (Backlog.Admit(ref ticket) == Verdict.Start) return true;
 
         // Assume that the commands behind this one have the same size. The name and the framing take about 20 bytes.
-        Backlog.Hold(null, ticket, unreadRequests: bytesBehind / (ticket.Size.Bytes + 20));
+        Backlog.Hold(ticket, unreadRequests: bytesBehind / (ticket.Size.Bytes + 20));
         return false;
     }
 
@@ -135,7 +135,7 @@ internal sealed class CommandGate(RedisSession session, Action resume)
 
     private void Post(Action turn) => session.Loop.Post(static work => ((Action)work)(), turn);
 
-    private void TakeTurn(object? client, RequestTicket ticket)
+    private void TakeTurn(RequestTicket ticket)
     {
         Invariant.Assert(ticket.Verdict == Verdict.Start);
         _held = ticket;

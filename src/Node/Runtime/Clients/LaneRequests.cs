@@ -37,7 +37,7 @@ internal sealed class LaneRequests
     private readonly RequestMonitor _monitor;
     private readonly ILaneRequestPort _port;
     private readonly TimeSpan _defaultTimeout;
-    private readonly RequestBacklog<ulong> _backlog;
+    private readonly RequestBacklog _backlog;
     private readonly Dictionary<ulong, RequestTicket> _started = [];
 
     public LaneRequests(MessageGate gate, ClientConnection connection, ILaneRequestPort port, TimeSpan defaultTimeout)
@@ -46,7 +46,7 @@ internal sealed class LaneRequests
         _monitor = gate.Monitor;
         _port = port;
         _defaultTimeout = defaultTimeout;
-        _backlog = new RequestBacklog<ulong>(_monitor, port.Post, (number, ticket) => Proceed(number, ticket, gate.RemainingOf(ticket)));
+        _backlog = new RequestBacklog(_monitor, port.Post, ticket => Proceed(ticket, gate.RemainingOf(ticket)));
         Connection = connection;
     }
 
@@ -60,10 +60,11 @@ internal sealed class LaneRequests
     /// <param name="bytes">Its size for admission control.</param>
     public void Admit(in LaneRequest request, RequestSource source, int bytes)
     {
-        var ticket = _gate.Arrive(source, request.Message, request.Remaining ?? _defaultTimeout) with { BufferBytes = bytes };
-        if (_backlog.Admit(ref ticket) == Verdict.Wait && !_port.CanWait(request.Message)) _monitor.Admit(ref ticket, QueuePosition.InTurn);
-        if (ticket.Verdict == Verdict.Wait) _backlog.Hold(request.Number, ticket);
-        else Proceed(request.Number, ticket, request.Remaining);
+        var (number, message, remaining) = request;
+        var ticket = _gate.Arrive(source, message, remaining ?? _defaultTimeout) with { Number = number, BufferBytes = bytes };
+        if (_backlog.Admit(ref ticket) == Verdict.Wait && !_port.CanWait(message)) _monitor.Admit(ref ticket, QueuePosition.InTurn);
+        if (ticket.Verdict == Verdict.Wait) _backlog.Hold(ticket);
+        else Proceed(ticket, remaining);
     }
 
     /// <summary>Null unless a request with that number is running.</summary>
@@ -98,8 +99,9 @@ internal sealed class LaneRequests
         _started.Clear();
     }
 
-    private void Proceed(ulong number, RequestTicket ticket, TimeSpan? remaining)
+    private void Proceed(RequestTicket ticket, TimeSpan? remaining)
     {
+        var number = ticket.Number;
         // A client may resend a request under its number before the first response. Both attempts count until then.
         if (_started.Remove(number, out var earlier)) ticket.Admitted = ticket.Admitted.Plus(earlier.Admitted);
         _started.Add(number, ticket);

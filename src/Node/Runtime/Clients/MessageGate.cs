@@ -108,8 +108,8 @@ internal sealed class MessageGate(RequestMonitor monitor)
         var loop = EventLoop.Current;
         var gate = new Lock();
         var decided = new TaskCompletionSource();
-        var backlog = new RequestBacklog<object?>(monitor, Post, (_, result) => ticket = result);
-        lock (gate) backlog.Hold(null, ticket);
+        var backlog = new RequestBacklog(monitor, Post, result => ticket = result);
+        lock (gate) backlog.Hold(ticket);
         using var expiry = monitor.Time.CreateTimer(_ => Run(backlog.RejectAll), null, limit, Timeout.InfiniteTimeSpan);
         await decided.Task.ConfigureAwait(false);
         return ticket;

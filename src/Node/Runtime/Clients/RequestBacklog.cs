@@ -4,16 +4,15 @@ namespace AkkaKv.Node;
 
 /// <summary>Holds a connection's requests while they wait for fair admission, and admits them in order. Not thread-safe.</summary>
 /// <remarks>The connection queues for one turn at a time. A turn covers a batch of requests, so that a pipeline is not broken up.</remarks>
-/// <typeparam name="TClient">Identifies the destination of a response.</typeparam>
-internal sealed class RequestBacklog<TClient>
+internal sealed class RequestBacklog
 {
     private const int LimitBytes = 4 * 1024 * 1024;
     private const int RequestOverheadBytes = 128;
 
     private readonly RequestMonitor _monitor;
     private readonly Action<Action> _post;
-    private readonly Action<TClient, RequestTicket> _decided;
-    private readonly WaitQueue<(TClient Client, RequestTicket Ticket)> _held;
+    private readonly Action<RequestTicket> _decided;
+    private readonly WaitQueue<RequestTicket> _held;
 
     /// <summary>True from the request for a turn until the end of that turn.</summary>
     private bool _isQueued;
@@ -25,7 +24,7 @@ internal sealed class RequestBacklog<TClient>
     /// <param name="monitor">Decides on each request.</param>
     /// <param name="post">Schedules work on the owner's thread. It is called on any thread.</param>
     /// <param name="decided">Receives each held request once it has been started or rejected.</param>
-    public RequestBacklog(RequestMonitor monitor, Action<Action> post, Action<TClient, RequestTicket> decided)
+    public RequestBacklog(RequestMonitor monitor, Action<Action> post, Action<RequestTicket> decided)
     {
         _monitor = monitor;
         _post = post;
@@ -43,22 +42,21 @@ internal sealed class RequestBacklog<TClient>
         return _monitor.Admit(ref ticket, QueuePosition.InTurn);
     }
 
-    /// <summary>Holds a request for at most half of its timeout.</summary>
-    /// <param name="client">The destination of its response.</param>
+    /// <summary>Holds a request. If its turn comes after half of its timeout, it is rejected.</summary>
     /// <param name="ticket">Its ticket.</param>
     /// <param name="unreadRequests">An estimate of the requests that the connection has left in its input.</param>
-    public void Hold(TClient client, in RequestTicket ticket, int unreadRequests = 0)
+    public void Hold(in RequestTicket ticket, int unreadRequests = 0)
     {
         Invariant.Assert(ticket.Verdict == Verdict.Wait);
         if (Bytes >= LimitBytes)
         {
-            Reject((client, ticket), _monitor.Time.GetTimestamp());
+            Reject(ticket, _monitor.Time.GetTimestamp());
             return;
         }
 
         var deadline = long.CreateSaturating(ticket.ArrivedAt + (ticket.Timeout.TotalSeconds / 2 * _monitor.Time.TimestampFrequency));
         // Large requests are bounded by admission control on a lane, and by the frame size of Akka.Remote.
-        _held.Add((client, ticket), deadline, RequestOverheadBytes + Math.Min(ticket.Size.Bytes, Admission.LargeBytes));
+        _held.Add(ticket, deadline, RequestOverheadBytes + Math.Min(ticket.Size.Bytes, Admission.LargeBytes));
         _unreadRequests = unreadRequests;
         if (!_isQueued) QueueForTurn();
     }
@@ -72,13 +70,13 @@ internal sealed class RequestBacklog<TClient>
     /// <summary>Drops the waiting requests when their connection has closed.</summary>
     public void Abandon()
     {
-        while (_held.Count > 0) _monitor.Abandon(_held.Take().Ticket);
+        while (_held.Count > 0) _monitor.Abandon(_held.Take());
     }
 
     private void QueueForTurn()
     {
         _isQueued = true;
-        var first = _held.First.Ticket;
+        var first = _held.First;
         var share = first.Share;
         var requests = _held.Count + _unreadRequests;
         var cost = first.Cost;
@@ -97,17 +95,17 @@ internal sealed class RequestBacklog<TClient>
         _monitor.Fairness.Return(share, turn);
     }
 
-    private void Start((TClient Client, RequestTicket Ticket) held, long now)
+    private void Start(RequestTicket ticket, long now)
     {
-        held.Ticket.StartedAt = now;
-        Admit(ref held.Ticket);
-        _decided(held.Client, held.Ticket);
+        ticket.StartedAt = now;
+        Admit(ref ticket);
+        _decided(ticket);
     }
 
-    private void Reject((TClient Client, RequestTicket Ticket) held, long now)
+    private void Reject(RequestTicket ticket, long now)
     {
-        held.Ticket.StartedAt = now;
-        _monitor.Reject(ref held.Ticket, Overloaded.Of(OverloadReason.FairShare));
-        _decided(held.Client, held.Ticket);
+        ticket.StartedAt = now;
+        _monitor.Reject(ref ticket, Overloaded.Of(OverloadReason.FairShare));
+        _decided(ticket);
     }
 }

@@ -63,6 +63,9 @@ internal record struct RequestTicket(RequestSource Source, RequestSize Size, lon
     /// <summary>The message to pass on, which names <see cref="Span"/> as its parent; null for a Redis command.</summary>
     public IProtocolMessage? Request { get; set; }
 
+    /// <summary>The number that a lane's client gave it.</summary>
+    public ulong Number { get; init; }
+
     public TimeSpan Timeout { get; init; } = TimeSpan.MaxValue;
 
     /// <summary>The size of the message in memory, unless <see cref="Admitted"/> has covered it before its upload.</summary>
