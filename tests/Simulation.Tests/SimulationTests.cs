@@ -15,7 +15,8 @@ public sealed class SimulationTests(ITestOutputHelper output)
         output, "protocol", DefaultSeeds, (seed, trace) => Simulation.Run(seed, trace: trace),
         "put", "delete", "found", "not found", "siblings", "sloppy", "condition failed", "repetition known", "repetition known by reading",
         "coordinator lost", "digest equal", "delete of nothing", "RequestTimeout", "NotEnoughReplicas", "BadContext", "ClockOff", "expiring found", "expired",
-        "value dropped", "last write won", "coordinator silent", "silence ended", "write hedged", "delta stored", "delta rejected");
+        "value dropped", "last write won", "coordinator silent", "silence ended", "write hedged", "delta stored", "delta rejected",
+        "handed over", "hints became a range", "range hints postponed");
 
     [Fact]
     public void A_seed_should_run_the_same_every_time()

@@ -14,15 +14,16 @@ internal sealed class SimCopies : IPartitionExchange
     private readonly SimNode _node;
     private readonly SendToReplica _push;
     private readonly StoredCopies _side;
-    private readonly StrayCopies _copies;
 
     public SimCopies(SimNode node, SimHandoff handoff, RemoteReplay remote)
     {
         _node = node;
         _push = RemoteReplay.SenderForExchanges(node.Replica.Hints, node.Id, () => node.Ring, node.IsReachable, handoff.AskEachAsync);
         _side = new StoredCopies([node.Replica.Engine], node.Id, (_, request, _) => handoff.AskOwnAsync(request), _ => handoff.AskOwnAsync(new StoreBarrier()));
-        _copies = new StrayCopies(node.Replica.Hints, node.Id, _side, this, node.Time) { NewestRing = () => node.Ring, Remote = remote };
+        Copies = new StrayCopies(node.Replica.Hints, node.Id, _side, this, node.Time) { NewestRing = () => node.Ring, Remote = remote };
     }
+
+    public StrayCopies Copies { get; }
 
     private Simulation Simulation => _node.Simulation;
 
@@ -33,37 +34,20 @@ internal sealed class SimCopies : IPartitionExchange
         .Select(Simulation.TokenOf).Where(token => !Hints.IsHinted(token)).Select(token => (int?)_node.Ring.PartitionOf(token))
         .FirstOrDefault(partition => !_node.Ring.WriteOwnerIdsOf(partition!.Value).Contains(_node.Id));
 
-    /// <summary>Sends this node's rows of a partition to its owners, then removes them.</summary>
-    public Task<ReplicaRefusal?> HandOffAsync(int partition) => _copies.HandOffAsync(_node.Ring, partition, default);
-
-    /// <summary>Collapses some hints into a range if there are too many.</summary>
-    public async Task CollapseAsync()
+    /// <summary>Replaces a collapse, for <see cref="PlantedBug.HintsDroppedWhenFull"/>: the hints go, but no range hint is stored.</summary>
+    public async Task<HintResult> DropLargestAsync(CollapseStep step)
     {
-        if (Simulation.Bug == PlantedBug.HintsDroppedWhenFull && Hints.Largest(_node.Ring.Document.Partitions.Length) is var (target, partition))
-        {
-            var tokens = _node.Ring.RangeOf(partition);
-            var range = new HintedRange(tokens.First, tokens.Last, 0);
-            Hints.Collapse(target, range);
-            Hints.EndSettling(target, range, isSettled: true);
-            await _side.DropHintsAsync(target, range);
-        }
-        else if (await _copies.CollapseAsync(_node.Ring))
-        {
-            Simulation.Checker.Cover("hints became a range");
-        }
+        if (Hints.Largest(step.Ring.Document.Partitions.Length) is not var (target, partition)) return new HintResult(step);
+        var tokens = step.Ring.RangeOf(partition);
+        var range = new HintedRange(tokens.First, tokens.Last, 0);
+        Hints.Collapse(target, range);
+        Hints.EndSettling(target, range, isSettled: true);
+        await _side.DropHintsAsync(target, range);
+        return new HintResult(step) { HasCollapsed = true };
     }
 
     public Task<bool> TryStoreRangeAsync(ReplicaId target, HintedRange range) =>
-        _node.StoresLostHints ? _copies.TryStoreRangeAsync(target, range) : Task.FromResult(true);
-
-    /// <summary>Replays the hinted ranges for a target. Returns null if none remain.</summary>
-    public async Task<ReplicaRefusal?> SettleRangesAsync(ReplicaId target)
-    {
-        if (Hints.RangesOf(target).Count == 0) return null;
-        var refusal = await _copies.SettleRangesAsync(_node.Ring, target, default);
-        if (refusal is null) Simulation.Checker.Cover("range settled");
-        return refusal;
-    }
+        _node.StoresLostHints ? Copies.TryStoreRangeAsync(target, range) : Task.FromResult(true);
 
     Task<ExchangeReport> IPartitionExchange.CompareAsync(int partition, ReplicaId peer, ExchangeMode mode, CancellationToken cancellation) =>
         CompareAsync(partition, _node.Ring.Document.Partitions.Length, peer, mode, cancellation);
@@ -72,6 +56,9 @@ internal sealed class SimCopies : IPartitionExchange
     public async Task<ExchangeReport> CompareAsync(int partition, int partitions, ReplicaId peer, ExchangeMode mode, CancellationToken cancellation)
     {
         if (_node.Ring.Document.Partitions.Length != partitions) return new ExchangeReport { Outcome = ExchangeOutcome.Failed, Refusal = RefusalReason.StaleRing };
+        // A range holds more records than a page of hints, so it is more likely to contain one that cannot be read.
+        if (Simulation.Chance.Of(3 * Simulation.Faults.RefusalChance))
+            return new ExchangeReport { Outcome = ExchangeOutcome.Failed, Refusal = RefusalReason.Unreadable, Detail = "by chance" };
         if (Simulation.HasMerkleTrees) return await ExchangeAsync(partition, partitions, peer, mode, cancellation);
         var shape = new LeafShape(16);
         var leaves = shape.RangeOf(partition, _node.Ring.Document.Partitions.Length);

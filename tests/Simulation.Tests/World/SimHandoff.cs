@@ -2,10 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>
-/// Replaces the handoff actor for one process. It runs and retries the real <see cref="Handoff"/> to replay hints to reachable targets, and
-/// sends the reports that the real <see cref="HintReports"/> produces.
-/// </summary>
+/// <summary>Replaces the handoff actor for one process. It runs the real <see cref="HandoffScheduler"/> and <see cref="HandoffWorker"/>.</summary>
 /// <remarks>Everything runs inside simulation events: an awaited task continues in the event that completes it.</remarks>
 internal sealed class SimHandoff : IHintSide, IRateLimiter
 {
@@ -14,50 +11,57 @@ internal sealed class SimHandoff : IHintSide, IRateLimiter
 
     private readonly SimNode _node;
     private readonly SimStorage _replica;
-    private readonly Handoff _handoff;
-    private readonly RemoteReplay _remote;
-    private readonly HintReports _reports;
     private readonly SimCopies _copies;
-    private readonly HintTakeover _takeover;
-    private readonly Dictionary<ReplicaId, HandoffWindow> _windows = [];
-    private readonly HashSet<ReplicaId> _running = [];
     private readonly StoredHints _hints;
+    private readonly HandoffScheduler _scheduler;
+    private readonly HandoffWorker _worker;
+    private readonly List<HintStep> _running = [];
 
     /// <summary>The requests in flight.</summary>
-    private readonly Dictionary<ulong, Action<ReplicaReply>> _questions = [];
+    private readonly Dictionary<ulong, TaskCompletionSource<ReplicaReply>> _questions = [];
     private ulong _lastQuestion;
 
     /// <summary>The hint index version last reported, or -1 if a report must be resent.</summary>
     private long _reportedVersion = -1;
     private bool _isTicking;
-    private bool _isCollapsing;
-    private bool _isClearing;
-    private bool _isTakingOver;
 
     public SimHandoff(SimNode node)
     {
         _node = node;
         _replica = node.Replica;
-        _remote = new RemoteReplay(_replica.Hints, node.Id, node.IsReachable, AskEachAsync, node.Time)
+        _hints = new StoredHints([_replica.Engine], SettleAsync);
+        node.Lag.Attach(AskAsync);
+        var remote = new RemoteReplay(_replica.Hints, node.Id, node.IsReachable, AskEachAsync, node.Time)
         {
             GatherMilliseconds = 300,
             Streams = 2,
         };
-        _handoff = new Handoff(_replica.Hints, this, AskAsync, this)
+        var handoff = new Handoff(_replica.Hints, this, AskAsync, this)
         {
             Time = node.Time,
-            Remote = _remote,
+            Remote = remote,
             Streams = Simulation.Faults.ReplaceAfterMilliseconds > 0 ? 3 : 1,
             NewestRing = () => node.Ring,
             PurgeNumberOf = range => _replica.Purges.Of(TokenRange.Of(range)).Number,
             AdoptPurge = (range, number) => _replica.Purges.Adopt(TokenRange.Of(range), number),
         };
-        _reports = new HintReports(_replica.Hints);
-        node.Lag.Attach(AskAsync);
-        _copies = new SimCopies(node, this, _remote);
-        _takeover = new HintTakeover(
+        _copies = new SimCopies(node, this, remote);
+        var takeover = new HintTakeover(
             node.Lag.Lost, _replica.Hints, node.Id, _copies.TryStoreRangeAsync, () => node.CatchUp.LacksFrom(node.IsReachable), node.Time);
-        _hints = new StoredHints([_replica.Engine], SettleAsync);
+        var environment = new HandoffEnvironment
+        {
+            Self = node.Id,
+            IsReachable = node.IsReachable,
+            IsLaneOpen = node.IsLaneOpen,
+            IsFull = () => IsFull,
+            Jitter = () => Simulation.Chance.Between(0, 100) / 100.0,
+            StreamsTo = handoff.StreamsTo,
+            WindowBytes = 128 * 1024,
+            BackoffMilliseconds = 20,
+            RangeRetryMilliseconds = 300,
+        };
+        _scheduler = new HandoffScheduler(environment, _replica.Hints, remote, takeover);
+        _worker = new HandoffWorker(node.Id, new LeafShape(16), handoff, _copies.Copies, takeover, AskAsync);
     }
 
     private Simulation Simulation => _node.Simulation;
@@ -67,44 +71,45 @@ internal sealed class SimHandoff : IHintSide, IRateLimiter
     /// <summary>True if this node holds only data that it owns.</summary>
     public bool HoldsOnlyItsOwn => !Simulation.HandsOver || (LeftOver is null && _replica.Hints.Targets.Count == 0);
 
-    public override string ToString() =>
-        $"left over {LeftOver}, hints for {string.Join(' ', _replica.Hints.Targets)}, at {string.Join(' ', _running)}{(_isClearing ? ", clearing" : "")}{(_isTicking ? ", ticking" : "")}";
-
     private int? LeftOver => Simulation.HandsOver ? _copies.LeftOver : null;
 
     /// <summary>A partition whose stray copies arrived after its move. In a real node, a purge finds them.</summary>
     private int? LateCopies => LeftOver is { } partition && _node.Mover.IsClean ? partition : null;
 
+    private bool IsFull => _replica.Hints.Bytes > Simulation.HintLimitBytes;
+
+    private bool HasWork => IsFull
+        || (Simulation.HandsOver && _replica.Hints.Targets.Any(target => _scheduler.CanReplayTo(_node.Ring, target)))
+        || LateCopies is not null
+        || (Simulation.TellsHints && _reportedVersion != _replica.Hints.Version);
+
+    public override string ToString() => $"left over {LeftOver}, hints for {string.Join(' ', _replica.Hints.Targets)}, "
+        + $"running {string.Join(' ', _running.Select(step => step.GetType().Name))}{(_isTicking ? ", ticking" : "")}";
+
     /// <summary>Called when the lane to a peer opens or reopens.</summary>
     public void Opened(ReplicaId other)
     {
-        _reports.Opened(other);
+        _scheduler.OnPeerOpened(other);
         Report();
     }
 
-    /// <summary>Keeps ticking while there is data to hand off to a reachable node, or a report to send.</summary>
+    /// <summary>Keeps ticking while there is work. The actor ticks forever, but a simulation must become idle.</summary>
     public void LookAfter()
     {
-        if (_isTicking || (!IsFull && !Served.Any() && LateCopies is null && !(Simulation.TellsHints && _reportedVersion != _replica.Hints.Version))) return;
+        if (_isTicking || !HasWork) return;
         _isTicking = true;
-        _node.Later(TickMicroseconds, () =>
-        {
-            _isTicking = false;
-            Report();
-            var waiting = _replica.Hints.Targets.Where(target => _remote.ShouldWait(_node.Ring, target)).ToList();
-            foreach (var target in Served.Except(waiting).Where(target => !_running.Contains(target)).ToList()) Begin(target);
-            if (IsFull && !_isCollapsing) Collapse();
-            if (!_isClearing && LateCopies is { } partition) Clear(partition);
-            LookAfter();
-        });
+        _node.Later(TickMicroseconds, Tick);
     }
 
-    public async void TakeOverIfDue()
+    public void TakeOverIfDue() => Run(_scheduler.StartTakeover(_node.Ring));
+
+    private void Tick()
     {
-        if (_isTakingOver || !_takeover.Prepare(_node.Ring)) return;
-        _isTakingOver = true;
-        if (await _takeover.ContinueAsync() is not []) Simulation.Checker.Cover("hints taken over");
-        _isTakingOver = false;
+        _isTicking = false;
+        Report();
+        if (Simulation.HandsOver) Run(_scheduler.StartReplays(_node.Ring, Now));
+        Run(_scheduler.StartCollapse(_node.Ring));
+        if (LateCopies is { } partition) Run(_scheduler.StartStrayCopies(_node.Ring, partition));
         LookAfter();
     }
 
@@ -112,18 +117,46 @@ internal sealed class SimHandoff : IHintSide, IRateLimiter
     {
         if (!Simulation.TellsHints) return;
         _reportedVersion = _replica.Hints.Version;
-        foreach (var (member, report) in _reports.Due(_node.Ring, _node.Id, _node.IsLaneOpen))
+        Run(_scheduler.StartReports(_node.Ring));
+    }
+
+    private void Run(List<HintStep> steps)
+    {
+        foreach (var step in steps)
         {
-            var isTaken = false;
-            Ask(member, report, new Sent(), _ => isTaken = true);
-            _node.Later(AnswerMicroseconds, () =>
-            {
-                if (isTaken || Simulation.IsScripted) return;
-                _reports.NotTaken(member, report);
-                _reportedVersion = -1;
-                LookAfter();
-            });
+            _running.Add(step);
+            if (step is ReportStep) Run(step);
+            else _node.Later(Simulation.ThreadDelay(), () => Run(step));
         }
+    }
+
+    private async void Run(HintStep step)
+    {
+        try
+        {
+            var result = step is CollapseStep collapse && Simulation.Bug == PlantedBug.HintsDroppedWhenFull
+                ? await _copies.DropLargestAsync(collapse)
+                : await _worker.RunAsync(step, default);
+            _node.Later(Simulation.ThreadDelay(), () => OnCompleted(result));
+        }
+        catch (Exception fault)
+        {
+            Simulation.Events.After(0, () => throw new SimulationFault($"{_node} failed in a {step.GetType().Name}: {fault.Message}", fault));
+        }
+    }
+
+    private void OnCompleted(HintResult result)
+    {
+        _running.Remove(result.Step);
+        Run(_scheduler.Complete(result, _node.Ring, Now));
+        // A script that drops reports would never become idle if they were resent.
+        if (result is { Step: ReportStep, Failure: not null } && !Simulation.IsScripted) _reportedVersion = -1;
+        if (result.Replayed.Records > 0) Simulation.Checker.Cover("handed over");
+        if (result.HasCollapsed) Simulation.Checker.Cover("hints became a range");
+        if (result.DataCenters.Count > 0) Simulation.Checker.Cover("hints taken over");
+        if (result.Step is ReplayStep { IncludesRanges: false }) Simulation.Checker.Cover("range hints postponed");
+        if (result is { Step: StrayCopiesStep, Failure: null }) Simulation.Checker.Cover("range handed over");
+        LookAfter();
     }
 
     /// <summary>Uses tiny pages to exercise paging.</summary>
@@ -144,66 +177,25 @@ internal sealed class SimHandoff : IHintSide, IRateLimiter
 
     ValueTask IRateLimiter.SpendAsync(long bytes, CancellationToken cancellation) => ValueTask.CompletedTask;
 
-    /// <summary>Hints for a node that has left the ring go to the current owners.</summary>
-    private bool CanBeServed(ReplicaId target) => _node.Ring.MemberOf(target) is null || _node.IsReachable(target);
-
-    private IEnumerable<ReplicaId> Served => Simulation.HandsOver ? _replica.Hints.Targets.Where(CanBeServed) : [];
-
-    private bool IsFull => _replica.Hints.Bytes > Simulation.HintLimitBytes;
-
-    private async void Collapse()
-    {
-        _isCollapsing = true;
-        await _copies.CollapseAsync();
-        _isCollapsing = false;
-        LookAfter();
-    }
-
-    private async void Clear(int partition)
-    {
-        _isClearing = true;
-        if (await _copies.HandOffAsync(partition) is null) Simulation.Checker.Cover("range handed over");
-        _isClearing = false;
-        LookAfter();
-    }
-
-    private async void Begin(ReplicaId target)
-    {
-        if (!_windows.TryGetValue(target, out var window)) _windows.Add(target, window = new HandoffWindow(64 * 1024, backOff: 20));
-        if (Now < window.NextAt) return;
-        _running.Add(target);
-        var report = await _handoff.RunAsync(target, _node.Id, _node.Ring, new LeafShape(16), window, default);
-        if (report.Failure is null && window.SkipsValues) report = report with { Failure = await _copies.SettleRangesAsync(target) };
-        _running.Remove(target);
-        if (report.Records > 0) Simulation.Checker.Cover("handed over");
-        if (report.WasTargetFull) window.TargetWasFull(Now);
-        if (report.Failure is not null) window.Failed(Now, Simulation.Chance.Between(0, 100) / 100.0);
-        LookAfter();
-    }
-
-    /// <summary>Sends a batch of records or a backlog query to a peer.</summary>
+    /// <summary>Sends a batch of records, a hint report or a backlog query to a peer.</summary>
     public Task<ReplicaReply> AskAsync(ReplicaId peer, ReplicaRequest request, CancellationToken cancellation)
     {
+        var number = ++_lastQuestion;
         var answer = new TaskCompletionSource<ReplicaReply>();
+        _questions.Add(number, answer);
+        _node.Later(AnswerMicroseconds, () => Answered(number, new ReplicaRefusal(RefusalReason.Expired, "the request timed out")));
         var rows = request is RecordPush push ? push.Rows : [];
-        _node.Later(AnswerMicroseconds, () => answer.TrySetResult(new ReplicaRefusal(RefusalReason.Expired, "nobody answered")));
-        Ask(peer, request, new Sent { Known = [.. rows.Select(row => _node.Disk.KnownTo(row.Record) ?? DotSet.Empty)] }, reply => answer.TrySetResult(reply));
+        var sent = new Sent { Known = [.. rows.Select(row => _node.Disk.KnownTo(row.Record) ?? DotSet.Empty)] };
+        _node.LaneTo(Simulation.NodeOf(peer)).Ask(SimAsker.Handoff, number, request, Now + AnswerMicroseconds / 1_000, _node.Ring.Epoch, sent);
         return answer.Task;
-    }
-
-    /// <summary>Handles a peer's response.</summary>
-    public void Answered(ulong number, ReplicaReply reply)
-    {
-        if (_questions.Remove(number, out var take)) take(reply);
     }
 
     public Task<ReplicaReply[]> AskEachAsync(IReadOnlyList<ReplicaId> peers, ReplicaRequest request, CancellationToken cancellation) =>
         Task.WhenAll(peers.Select(peer => AskAsync(peer, request, cancellation)));
 
-    private void Ask(ReplicaId peer, ReplicaRequest request, Sent sent, Action<ReplicaReply> take)
+    /// <summary>Handles a peer's response.</summary>
+    public void Answered(ulong number, ReplicaReply reply)
     {
-        var number = ++_lastQuestion;
-        _questions.Add(number, take);
-        _node.LaneTo(Simulation.NodeOf(peer)).Ask(SimAsker.Handoff, number, request, Now + AnswerMicroseconds / 1_000, _node.Ring.Epoch, sent);
+        if (_questions.Remove(number, out var answer)) answer.SetResult(reply);
     }
 }

@@ -66,7 +66,7 @@ internal sealed class SimMover
         foreach (var step in _scheduler.StartDue(Now, _node.Replica.TakenEpoch, canPull: true, Simulation.HandsOver))
         {
             _running.Add(step, new CancellationTokenSource());
-            _node.Later(ThreadDelay() + (step is HandoffStep ? Simulation.Moves.HandoffDelayMicroseconds : 0), () => Run(step));
+            _node.Later(Simulation.ThreadDelay() + (step is HandoffStep ? Simulation.Moves.HandoffDelayMicroseconds : 0), () => Run(step));
         }
 
         _moves.Update(_scheduler, new ReceiveProgress());
@@ -100,7 +100,7 @@ internal sealed class SimMover
         var result = await _worker.RunAsync(step, _running[step].Token);
         if (result.Failure is { } fault and not (RefusalException or RegisterNotSettledException or OperationCanceledException))
             Simulation.Events.After(0, () => throw new SimulationFault($"{_node} failed in a {step.GetType().Name}: {fault.Message}", fault));
-        _node.Later(ThreadDelay(), () => OnCompleted(result));
+        _node.Later(Simulation.ThreadDelay(), () => OnCompleted(result));
     }
 
     /// <summary>Such a pull is delayed, because most partitions are empty, and their exceptions would dominate the cost of a seed.</summary>
@@ -133,9 +133,6 @@ internal sealed class SimMover
         else StartDueSteps();
         if (IsClean) _node.LookAfterHints();
     }
-
-    /// <summary>The time between the actor and the thread pool, in which rings may change.</summary>
-    private long ThreadDelay() => Simulation.IsScripted || Simulation.Chance.Of(0.9) ? 10 : Simulation.Chance.Between(10, 30_000);
 
     private async Task<ImmutableArray<ReplicaReply>> QueryStoresAsync(ReplicaRequest request, CancellationToken cancellation) =>
         [await _node.Replica.SendAsync(request, long.MaxValue, cancellation)];

@@ -11,7 +11,7 @@ namespace AkkaKv.Simulation.Tests;
 /// <para><em>Real</em>: <see cref="RequestRouter{TClient}"/>, <see cref="Coordinator"/> with all its operations and quorums,
 /// <see cref="RecordMerge"/>, <see cref="Record"/> and its codec, <see cref="Ring"/>, <see cref="ClaimPlanner"/>, <see cref="Routing"/>,
 /// <see cref="RequestCheck"/>, contexts, hybrid clocks, <see cref="Replication"/>, <see cref="LaneProtocol"/> with its frames as bytes,
-/// <see cref="StoreReplica"/>, <see cref="HintIndex"/>, <see cref="Handoff"/>, <see cref="StrayCopies"/>, <see cref="HintReports"/>,
+/// <see cref="StoreReplica"/>, <see cref="HintIndex"/>, <see cref="HandoffScheduler"/>, <see cref="HandoffWorker"/>,
 /// <see cref="CatchUp"/>, <see cref="MoveScheduler"/>, <see cref="MoveWorker"/>.</para>
 /// <para><em>Simulated</em>: time (<see cref="EventQueue"/>, <see cref="NodeClock"/>); the network (<see cref="SimNetwork"/>: delayed
 /// frames, lost messages, links cut in one or both directions); disks (<see cref="SimDisk"/> and <see cref="SimEngine"/>: rows are durable
@@ -376,6 +376,9 @@ internal sealed class Simulation
     public ConflictPolicy PolicyOf(string key) => Ring.Conflicts.Of(Encoding.UTF8.GetBytes(key));
 
     public static Token TokenOf(string key) => Token.Of(Encoding.UTF8.GetBytes(key));
+
+    /// <summary>The microseconds between an actor and the thread pool, in which rings may change.</summary>
+    public long ThreadDelay() => IsScripted || Chance.Of(0.9) ? 10 : Chance.Between(10, 30_000);
 
     /// <summary>The key for a client's next request.</summary>
     public string NextKey() => HasShortHistories ? Keys[Math.Min(_requests++ / RequestsPerKey, Keys.Length - 1)] : Chance.OneOf(Keys);

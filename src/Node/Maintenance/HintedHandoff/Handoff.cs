@@ -93,15 +93,15 @@ internal sealed class Handoff(HintIndex index, IHintSide local, SendToReplica se
     public RemoteReplay? Remote { get; init; }
 
     /// <summary>The node's current ring. Records that were in flight during an ownership change are resent.</summary>
-    public Func<Ring?> NewestRing { get; init; } = () => null;
+    public required Func<Ring?> NewestRing { get; init; }
 
     /// <summary>The purge number of a partition at this node.</summary>
-    public Func<RepairRange, ulong> PurgeNumberOf { get; init; } = _ => 0;
+    public required Func<RepairRange, ulong> PurgeNumberOf { get; init; }
 
     /// <summary>
     /// Adopts a partition's purge number from a target that rejected an older one, so that the records are reread under it.
     /// </summary>
-    public Action<RepairRange, ulong> AdoptPurge { get; init; } = (_, _) => { };
+    public required Action<RepairRange, ulong> AdoptPurge { get; init; }
 
     /// <summary>The number of partitions that are replayed to a target at once. They share its window.</summary>
     public int StreamsTo(ReplicaId target, Ring ring) => Remote?.StreamsTo(ring, target) ?? Streams;

@@ -59,7 +59,7 @@ internal sealed class StrayCopies(HintIndex hints, ReplicaId self, ICopySide sid
     private const int RemoteRangesAtOnce = 8;
 
     /// <inheritdoc cref="Handoff.NewestRing"/>
-    public Func<Ring?> NewestRing { get; init; } = () => null;
+    public required Func<Ring?> NewestRing { get; init; }
 
     /// <inheritdoc cref="Handoff.Remote"/>
     public RemoteReplay? Remote { get; init; }

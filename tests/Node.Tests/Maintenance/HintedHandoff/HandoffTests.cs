@@ -21,7 +21,13 @@ public sealed class HandoffTests : IHintSide, IRateLimiter
 
     public HandoffTests()
     {
-        _handoff = new Handoff(_hints, this, AskAsync, this) { Time = _time };
+        _handoff = new Handoff(_hints, this, AskAsync, this)
+        {
+            Time = _time,
+            NewestRing = () => null,
+            PurgeNumberOf = _ => 0,
+            AdoptPurge = (_, _) => { },
+        };
         foreach (var key in Enumerable.Range(0, 100).Select(number => $"key{number}")) Hint(key);
     }
 

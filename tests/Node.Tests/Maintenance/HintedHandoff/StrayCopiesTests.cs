@@ -23,7 +23,7 @@ public sealed class StrayCopiesTests : ICopySide, IPartitionExchange
     private ReplicaRefusal? _notDropped;
     private RefusalReason? _treeRefusal;
 
-    public StrayCopiesTests() => _copies = new StrayCopies(_hints, Self, this, this, _time);
+    public StrayCopiesTests() => _copies = new StrayCopies(_hints, Self, this, this, _time) { NewestRing = () => null };
 
     [Fact]
     public async Task Unsettled_range_should_absorb_later_hints()
@@ -106,7 +106,7 @@ public sealed class StrayCopiesTests : ICopySide, IPartitionExchange
     [InlineData(true, RefusalReason.Unreachable, "Push", false)]
     public async Task Only_an_owner_should_compare_trees(bool isOwner, RefusalReason? treeRefusal, string modes, bool isSettled)
     {
-        var copies = isOwner ? new StrayCopies(_hints, new ReplicaId(2), this, this, _time) : _copies;
+        var copies = isOwner ? new StrayCopies(_hints, new ReplicaId(2), this, this, _time) { NewestRing = () => null } : _copies;
         _treeRefusal = treeRefusal;
         Hint("a");
         Assert.True(await copies.CollapseAsync(_ring));
