@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Event;
@@ -57,77 +56,35 @@ internal sealed class NodeSupervisorActor : ReceiveActor
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30);
 
     private readonly NodeParts _parts;
+    private readonly NodeContext _node;
+    private readonly NodeDisk _disk;
+    private readonly PeerTable _peers;
+    private readonly NodeLifecycle _life;
     private readonly RequestPath _path;
     private readonly LaneReceivers _receivers;
+    private readonly ILoggingAdapter _log = Context.GetLogger();
 
     /// <summary>The actors that are notified of each new ring, in addition to stores, lanes and request senders.</summary>
-    private ImmutableArray<IActorRef> _ringSubscribers;
+    private readonly List<IActorRef> _ringSubscribers = [];
     private bool _hasRepairJobs;
     private LaneListener? _listener;
 
     public NodeSupervisorActor(NodeParts parts, RequestPath path, IActorRef router)
     {
         _parts = parts;
+        _node = parts.Context;
+        _disk = parts.Disk;
+        _peers = parts.Peers;
+        _life = parts.Lifecycle;
         _path = path;
+        StartupLog.LogRecovery(_disk, _log);
+        StartupLog.LogSettings(_node.Settings, parts.Traffic.LoopCount, _disk.Memory, _log);
+        _receivers = Start(router);
         Receive<RingChanged>(OnRing);
-        var (node, disk, peers) = (parts.Context, parts.Disk, parts.Peers);
-        var (traffic, life) = (parts.Traffic, parts.Lifecycle);
-
-        LogRecovery(Context.GetLogger());
-        LogSettings(Context.GetLogger());
-        path.Replicas = [.. disk.Stores.Select(_ => new LoopLocal<StoreReplica>())];
-        var changeLog = new ChangeLog(node.Settings.Watch, node.Time, Random.Shared);
-        path.Stores = [.. Enumerable.Range(0, disk.Stores.Length).Select(index => Context.ActorOf(
-            StorageActor.Props(
-                    disk.Stores, index, Merge(index), node.Time, !disk.Leaves.IsEmpty, disk.AppliedRing, CreateHintStore(), disk.Gate,
-                    disk.KeyIndexes, disk.Memory.RowCacheBytes, path.Replicas[index], changeLog, disk.Metadata, disk.TransactionRows,
-                    disk.LastChanges, node.Meters)
-                .WithDispatcher(LoopOf(index)),
-            $"store-{index}"))];
-        path.Coordinators = [.. Enumerable.Range(1, traffic.Loops.Length).Select(index => Context.ActorOf(
-            CoordinatorActor.Props(index, node, disk, peers, traffic, path).WithDispatcher(LoopOf(index - 1)), $"coordinator-{index}"))];
-        var replicaClientActor = Context.ActorOf(
-            ReplicaClientActor.Props(node, peers, traffic.NewMark(path.Coordinators.Length + 1), path), "questions");
-        path.Watches = Context.ActorOf(
-            WatchActor.Props(parts, path.Coordinators.Length + 2, path, router, changeLog).WithDispatcher(LoopOf(0)), "watches");
-        ImmutableArray<IActorRef> otherRouters = [.. Enumerable.Range(1, path.LoopCount - 1).Select(loop => Context.ActorOf(
-            RequestRouterActor.Props(node, disk, peers, traffic, life, path, loop, sender: path.LoopCount + 2 + loop)
-                .WithDispatcher(LoopOf(loop)),
-            $"router-{loop}"))];
-        path.Routers = new Routers([router, .. otherRouters], disk.Stores.Length);
-        // Each sender's index here must match the index in its mark.
-        path.Senders = [router, .. path.Coordinators, replicaClientActor, path.Watches, .. otherRouters];
-
-        var replicaClient = new ReplicaClient(replicaClientActor, node, disk.Stores.Length, RequestTimeout);
-        var (repairs, handoff, streams) = StartMaintenance(replicaClient);
-        parts.Replicas.Attach(replicaClient);
-        parts.Reports.Attach(
-            new MemberActors(Context.System, peers.Addresses, LoadReporterActor.Path, LoadReporterActor.ResponseTimeout).AskAsync);
-        parts.Diagnostics.Members.Attach(
-            new MemberActors(Context.System, peers.Addresses, LoadReporterActor.Path, MemberQueries.Timeout).AskAsync);
-        life.System = Context.System;
-
-        Props ClientLane(IActorRef client, LaneHello hello) =>
-            ClientLaneActor.Props(node, disk, peers, traffic, life, path, parts.Watches, client, hello);
-        var clients = Context.ActorOf(ClientGateActor.Props(traffic, ClientLane).WithDispatcher(LoopOf(0)), "clients");
-        OpenListener(clients, streams, Context.GetLogger());
-        var ringKeeper = Context.ActorOf(RingKeeperActor.Props(node, disk, peers, life, parts.RingChanges), "ring");
-        _receivers = new LaneReceivers(path, repairs, handoff, ringKeeper)
-        {
-            Redis = parts.Redis,
-            IsStopping = () => parts.Lifecycle.Phase == NodePhase.Stopping,
-        };
-        parts.Redis.Lanes.Attach(replicaClient.Within(RedisLink.Timeout));
-        LivenessActor.Start(Context, node, peers, life, path);
-        Context.ActorOf(MembershipActor.Props(node, peers, life), "membership");
-        Context.ActorOf(LoadReporterActor.Props(parts), "load");
-        Context.ActorOf(FindingsActor.Props(parts), "findings");
-        if (node.Settings.Cluster.ReplaceAfter is { } replaceAfter)
-            Context.ActorOf(ReplacementActor.Props(node, parts.Replacement, replaceAfter), "replacement");
-        if (node.Settings.Autoscale.Mode != AutoscaleMode.Off) Context.ActorOf(AutoscalerActor.Props(parts), "autoscaler");
-        if (Bootstrap.TakesPart(node.Settings)) Context.ActorOf(BootstrapActor.Props(node, peers), "bootstrap");
-        if (!parts.Certificates.Reloaders.IsEmpty) Context.ActorOf(CertificateActor.Props(node, parts.Certificates), "certificates");
     }
+
+    /// <summary>The results of <see cref="StartRepair"/> that later stages use.</summary>
+    private sealed record RepairStage(NodeRepair Repair, RegisterSettler Settler, IActorRef Handoff, IActorRef AntiEntropy);
 
     public static Props Props(NodeParts parts, RequestPath path, IActorRef router) =>
         Akka.Actor.Props.Create(() => new NodeSupervisorActor(parts, path, router));
@@ -135,118 +92,177 @@ internal sealed class NodeSupervisorActor : ReceiveActor
     /// <inheritdoc/>
     protected override void PostStop() => _listener?.Dispose();
 
-    /// <summary>Starts the background work, and attaches it to its handles. Returns the parts that serve other nodes.</summary>
-    private (IActorRef AntiEntropy, IActorRef Handoff, StreamServer Streams) StartMaintenance(ReplicaClient replicas)
+    /// <summary>
+    /// The startup stages of an actor system, in order. The lanes to peers and the repair jobs need a ring, so <see cref="OnRing"/> starts
+    /// them later.
+    /// </summary>
+    /// <returns>The actors to which those lanes deliver.</returns>
+    private LaneReceivers Start(IActorRef router)
     {
-        var (node, disk, peers, life, moves) = (_parts.Context, _parts.Disk, _parts.Peers, _parts.Lifecycle, _parts.Moves);
+        var changeLog = StartStores();
+        var replicas = StartRequestPath(router, changeLog);
+        var repair = StartRepair(replicas);
+        var streams = StartMoves(replicas, repair);
+        StartBackups(replicas, repair, streams);
+        PublishSystem();
+        OpenLaneListener(streams.Server);
+        var ringKeeper = StartMembership();
+        StartMonitoring();
+        return new LaneReceivers(_path, repair.AntiEntropy, repair.Handoff, ringKeeper)
+        {
+            Redis = _parts.Redis,
+            IsStopping = () => _life.Phase == NodePhase.Stopping,
+        };
+    }
+
+    /// <summary>Starts the writer of each store. Returns the log to which they publish their changes.</summary>
+    private ChangeLog StartStores()
+    {
+        var changeLog = new ChangeLog(_node.Settings.Watch, _node.Time, Random.Shared);
+        var environment = StoreEnvironment.Of(_node, _disk, changeLog);
+        _path.Replicas = [.. _disk.Stores.Select(_ => new LoopLocal<StoreReplica>())];
+        _path.Stores = [.. Enumerable.Range(0, _disk.Stores.Length).Select(StartStore)];
+        return changeLog;
+
+        IActorRef StartStore(int index)
+        {
+            var merge = new RecordMerge(_node.Self, _disk.Directory.Epochs.OfStore(index, _node.PartitionAround), _node.Clock)
+            {
+                Limits = _node.Settings.SiblingLimits,
+                Purges = _disk.Directory.Purges,
+            };
+            var hints = new HintStore(_disk.Hints, _node.Self, _node.IsWriter, _node.Time);
+            return StartOnLoop(index, StorageActor.Props(environment, index, merge, hints, _path.Replicas[index]), $"store-{index}");
+        }
+    }
+
+    /// <summary>Starts the actors that send requests. Returns the client through which background work sends its own.</summary>
+    private ReplicaClient StartRequestPath(IActorRef firstRouter, ChangeLog changeLog)
+    {
+        var traffic = _parts.Traffic;
+        var loops = Enumerable.Range(0, traffic.LoopCount).ToList();
+        _path.Coordinators = [.. loops.Select(StartCoordinator)];
+        _path.Watches = StartOnLoop(0, WatchActor.Props(_parts, _path, firstRouter, changeLog), "watches");
+        _path.Routers = new Routers([firstRouter, .. loops.Skip(1).Select(StartRouter)], _disk.Stores.Length);
+        var replicaClientActor = Context.ActorOf(ReplicaClientActor.Props(_node, _peers, traffic, _path), "questions");
+        var replicas = new ReplicaClient(replicaClientActor, _node, _disk.Stores.Length, RequestTimeout);
+        _parts.Replicas.Attach(replicas);
+        return replicas;
+
+        IActorRef StartCoordinator(int loop) =>
+            StartOnLoop(loop, CoordinatorActor.Props(loop, _node, _disk, _peers, traffic, _path), $"coordinator-{loop + 1}");
+
+        IActorRef StartRouter(int loop) =>
+            StartOnLoop(loop, RequestRouterActor.Props(_node, _disk, _peers, traffic, _life, _path, loop), $"router-{loop}");
+    }
+
+    /// <summary>Starts hinted handoff, anti-entropy and purges.</summary>
+    private RepairStage StartRepair(ReplicaClient replicas)
+    {
         // A circular dependency: purges report stray copies to the handoff actor, which uses the repair's exchanges.
         IActorRef handoff = ActorRefs.Nobody;
-        var settler = new RegisterSettler(_path, () => node.Ring?.Epoch ?? 0, RequestTimeout, node.Time);
+        var settler = new RegisterSettler(_path, () => _node.Ring?.Epoch ?? 0, RequestTimeout, _node.Time);
         var repair = new NodeRepair(
-            node, disk, _parts.Repairs, _parts.Background, replicas, peers, settler,
+            _node, _disk, _parts.Repairs, _parts.Background, replicas, _peers, settler,
             range => handoff.Tell(new StrayCopiesFound(range.First)));
-        handoff = Context.ActorOf(HandoffActor.Props(node, disk, peers, repair, replicas, _parts.Background), "handoff");
+        handoff = Context.ActorOf(HandoffActor.Props(_node, _disk, _peers, repair, replicas, _parts.Background), "handoff");
         var antiEntropy = Context.ActorOf(
-            AntiEntropyActor.Props(node, disk, peers, life, _parts.Repairs, repair, replicas, moves.Log), "repair");
+            AntiEntropyActor.Props(_node, _disk, _peers, _life, _parts.Repairs, repair, replicas, _parts.Moves.Log), "repair");
+        _ringSubscribers.Add(antiEntropy);
         Context.ActorOf(RepairWorkerActor.Props(_parts.RepairJobs.Exchange ?? repair.Exchange, repair.Purge), "repair-worker");
-        _parts.Reclaim.Compaction.Attach(
-            new MemberActors(Context.System, peers.Addresses, ReclaimActor.Path, ReclaimActor.ResponseTimeout).AskAsync);
-        Context.ActorOf(ReclaimActor.Props(node, disk, _parts.Reclaim, repair.Purge, _parts.Background), "reclaim");
+        Context.ActorOf(ReclaimActor.Props(_node, _disk, _parts.Reclaim, repair.Purge, _parts.Background), "reclaim");
+        return new RepairStage(repair, settler, handoff, antiEntropy);
+    }
 
-        var streams = new NodeStreams(node, disk, peers, _parts.Background, repair, replicas.AskAsync, moves.Log);
-        var changes = Context.ActorOf(
-            RingChangesActor.Props(node, disk, peers, moves, _parts.Repairs, _parts.Lifecycle.LeaveDrain), "changes");
+    /// <summary>Starts ring changes, partition moves and the rebuilding of lost rows. Returns the streams that copy their data.</summary>
+    private NodeStreams StartMoves(ReplicaClient replicas, RepairStage stage)
+    {
+        var moves = _parts.Moves;
+        var streams = new NodeStreams(_node, _disk, _peers, _parts.Background, stage.Repair, replicas.AskAsync, moves.Log);
+        var changes = Context.ActorOf(RingChangesActor.Props(_node, _disk, _peers, moves, _parts.Repairs, _life.LeaveDrain), "changes");
         _parts.RingChanges.Attach(changes);
         var transfers = Context.ActorOf(
-            TransferActor.Props(node, disk, moves, repair.Exchange, streams, replicas, settler, _parts.Reports), "transfers");
-        Context.ActorOf(DiskActor.Props(node, disk, life, streams, replicas, settler, _parts.RingChanges), "disks");
-        var exportSource = new NodeExportSource(_parts, _path, streams, replicas, repair.Server);
+            TransferActor.Props(_node, _disk, moves, stage.Repair.Exchange, streams, replicas, stage.Settler, _parts.Reports), "transfers");
+        _ringSubscribers.Add(changes);
+        _ringSubscribers.Add(transfers);
+        Context.ActorOf(DiskActor.Props(_node, _disk, _life, streams, replicas, stage.Settler, _parts.RingChanges), "disks");
+        return streams;
+    }
+
+    /// <summary>Connects exports and restores, which have no actors of their own, to this actor system.</summary>
+    private void StartBackups(ReplicaClient replicas, RepairStage stage, NodeStreams streams)
+    {
+        var exportSource = new NodeExportSource(_parts, _path, streams, replicas, stage.Repair.Server);
         var restores = new RestoreCoordinator(
-            node, disk, peers, (request, timeout) => _parts.Traffic.Router.AskAsync(request, timeout), _parts.RingChanges, streams,
+            _node, _disk, _peers, (request, timeout) => _parts.Traffic.Router.AskAsync(request, timeout), _parts.RingChanges, streams,
             replicas.AskAsync, _parts.Reports, _parts.Backups.LastRestore, _parts.Transactions)
         {
             Confirmation = new KeyConfirmation(exportSource, _parts.Background),
-            NewPacer = () => new RestorePacer(_parts.Background, _parts.Traffic.Monitor.Clients.ActiveTenants().Count > 0, node.Time),
+            NewPacer = () => new RestorePacer(_parts.Background, _parts.Traffic.Monitor.Clients.ActiveTenants().Count > 0, _node.Time),
         };
         _parts.Backups.Attach(new RangeExport(exportSource) { Scheduler = _parts.Background }, restores);
-        _ringSubscribers = [antiEntropy, changes, transfers];
-        return (antiEntropy, handoff, streams.Server);
     }
 
-    /// <summary>Starts the TCP listener for lanes.</summary>
-    private void OpenListener(IActorRef clients, StreamServer streams, ILoggingAdapter log)
+    /// <summary>Lets the admin API and the queries to other members use this actor system. All handles must be attached by now.</summary>
+    private void PublishSystem() => _life.System = Context.System;
+
+    /// <summary>Starts accepting lanes from peers and clients.</summary>
+    private void OpenLaneListener(StreamServer streams)
     {
+        var traffic = _parts.Traffic;
+        var clients = StartOnLoop(0, ClientGateActor.Props(traffic, ClientLane), "clients");
+
         // Each lane advertises the port that is set here, so none may exist yet.
         Invariant.Assert(!Context.GetChildren().Any(LanePeer.IsLane));
-        var settings = _parts.Context.Settings;
+        var settings = _node.Settings;
         if (!settings.HasLaneDoor) return;
         try
         {
             _listener = new LaneListener(
-                settings.RemoteHost, settings.LanePort, _parts.Context.Self, settings.Security, _parts.Context.Access, _path,
-                clients, streams, log, _parts.Traffic.Descriptors, _parts.Traffic.Loops[0]);
+                settings.RemoteHost, settings.LanePort, _node.Self, settings.Security, _node.Access, _path, clients, streams, _log,
+                traffic.Descriptors, traffic.Loops[0]);
             var port = settings.PublicLanePort != 0 ? settings.PublicLanePort : _listener.Port;
-            _parts.Peers.Addresses.SetLanePort(_parts.Context.Self, port);
+            _peers.Addresses.SetLanePort(_node.Self, port);
         }
         catch (SocketException e)
         {
-            _parts.Lifecycle.Refuse(
+            _life.Refuse(
                 $"The node '{settings.Name}' cannot listen for lane connections on {settings.RemoteHost}:{settings.LanePort}: {e.Message}. "
                 + "Set akkakv.lanes.port to another port, or to 0 for any free port.");
         }
+
+        Props ClientLane(IActorRef client, LaneHello hello) =>
+            ClientLaneActor.Props(_node, _disk, _peers, traffic, _life, _path, _parts.Watches, client, hello);
+    }
+
+    /// <summary>Joins the cluster and starts failure detection. Returns the ring keeper, which sends this actor each ring.</summary>
+    private IActorRef StartMembership()
+    {
+        var ringKeeper = Context.ActorOf(RingKeeperActor.Props(_node, _disk, _peers, _life, _parts.RingChanges), "ring");
+        LivenessActor.Start(Context, _node, _peers, _life, _path);
+        Context.ActorOf(MembershipActor.Props(_node, _peers, _life), "membership");
+        return ringKeeper;
+    }
+
+    /// <summary>Starts the actors that report on the node, and the optional ones that replace members, scale and reload files.</summary>
+    private void StartMonitoring()
+    {
+        var settings = _node.Settings;
+        Context.ActorOf(LoadReporterActor.Props(_parts), "load");
+        Context.ActorOf(FindingsActor.Props(_parts), "findings");
+        if (settings.Cluster.ReplaceAfter is { } replaceAfter)
+            Context.ActorOf(ReplacementActor.Props(_node, _parts.Replacement, replaceAfter), "replacement");
+        if (settings.Autoscale.Mode != AutoscaleMode.Off) Context.ActorOf(AutoscalerActor.Props(_parts), "autoscaler");
+        if (Bootstrap.TakesPart(settings)) Context.ActorOf(BootstrapActor.Props(_node, _peers), "bootstrap");
+        if (!_parts.Certificates.Reloaders.IsEmpty) Context.ActorOf(CertificateActor.Props(_node, _parts.Certificates), "certificates");
     }
 
     /// <summary>
-    /// Maps a number to a dispatcher, to spread actors over the node's event loops. A store and its coordinator get the same loop
+    /// Starts an actor on the event loop that a number maps to. A store and its coordinator get the same loop
     /// (<see cref="RequestPath.CoordinatorOf"/>).
     /// </summary>
-    private string LoopOf(int number) => LoopDispatchers.NameOf(number % _parts.Traffic.Loops.Length);
-
-    private RecordMerge Merge(int store) => new(
-        _parts.Context.Self, _parts.Disk.Directory.Epochs.OfStore(store, _parts.Context.PartitionAround), _parts.Context.Clock)
-    {
-        Limits = _parts.Context.Settings.SiblingLimits,
-        Purges = _parts.Disk.Directory.Purges,
-    };
-
-    private HintStore CreateHintStore() => new(_parts.Disk.Hints, _parts.Context.Self, _parts.Context.IsWriter, _parts.Context.Time);
-
-    /// <summary>Logs each store's recovery report, for operators who investigate a crash.</summary>
-    private void LogRecovery(ILoggingAdapter log)
-    {
-        foreach (var notice in _parts.Disk.Directory.Notices) log.Warning("{0}", notice);
-        for (var index = 0; index < _parts.Disk.Stores.Length; index++)
-        {
-            var report = _parts.Disk.Stores[index].Recovery;
-            if (report is { WasClosedCleanly: true, DamagedTables.Count: 0 }) log.Info("Store {0}: {1}", index, report);
-            else log.Warning("Store {0}: {1}", index, report);
-        }
-    }
-
-    /// <summary>Warns about settings that have no effect and ports that are unprotected.</summary>
-    private void LogSettings(ILoggingAdapter log)
-    {
-        foreach (var warning in _parts.Context.Settings.Warnings) log.Warning("{0}", warning);
-        log.Info("Event loops: {0}", _parts.Traffic.Loops.Length);
-        if (_parts.Traffic.Loops.Length < _parts.Context.Settings.Loops)
-        {
-            log.Warning(
-                "Running {0} of {1} event loops (akkakv.loops), because the data directory has too few stores. " +
-                "To use all loops, replace this node with a new one", _parts.Traffic.Loops.Length, _parts.Context.Settings.Loops);
-        }
-
-        log.Info("Memory budget: {0}", _parts.Disk.Memory);
-        if (_parts.Disk.Memory.Warning is { } excess) log.Warning("{0}", excess);
-        foreach (var listener in _parts.Context.Settings.Security.OpenDoors)
-        {
-            log.Warning(
-                "UNPROTECTED: {0} without TLS (akkakv.security.allow-plaintext). Anyone who can reach the port can read and change " +
-                "all data", listener);
-        }
-
-        if (_parts.Context.Settings.CanCutLinks)
-            log.Warning("Fault injection is enabled (akkakv.trials.cut-links): this node's links can be cut. Do not use it in production");
-    }
+    private IActorRef StartOnLoop(int number, Props props, string name) =>
+        Context.ActorOf(props.WithDispatcher(LoopDispatchers.NameOf(number % _parts.Traffic.LoopCount)), name);
 
     private void OnRing(RingChanged changed)
     {
@@ -256,14 +272,13 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         // Removed members also get a lane. It carries no requests and only tells the member that it was removed.
         foreach (var member in changed.Ring.Document.Members)
         {
-            if (member.ReplicaId == _parts.Context.Self || _path.LaneOf(member.ReplicaId) is not null) continue;
-            var lane = PeerLaneActor.Props(_parts.Context, _parts.Disk, _parts.Peers, _parts.Lifecycle, _receivers, member)
-                .WithDispatcher(LoopOf(0));
-            _path.AddLane(member.ReplicaId, Context.ActorOf(lane, LanePeer.LaneNameOf(member.ReplicaId)));
+            if (member.ReplicaId == _node.Self || _path.LaneOf(member.ReplicaId) is not null) continue;
+            var lane = PeerLaneActor.Props(_node, _disk, _peers, _life, _receivers, member);
+            _path.AddLane(member.ReplicaId, StartOnLoop(0, lane, LanePeer.LaneNameOf(member.ReplicaId)));
         }
 
-        foreach (var sender in _path.Senders) sender.Tell(changed);
-        _parts.Lifecycle.EndRingDelivery();
+        _path.Senders.TellAll(changed, Self);
+        _life.EndRingDelivery();
         foreach (var subscriber in _ringSubscribers) subscriber.Tell(changed);
         StartRepairJobs();
     }
@@ -271,9 +286,9 @@ internal sealed class NodeSupervisorActor : ReceiveActor
     /// <summary>Starts the repair jobs once. They keep their state in the cluster's own journal, which needs a ring.</summary>
     private void StartRepairJobs()
     {
-        if (_hasRepairJobs || !_parts.Context.Settings.RepairJobs.IsEnabled) return;
+        if (_hasRepairJobs || !_node.Settings.RepairJobs.IsEnabled) return;
         _hasRepairJobs = true;
         var budget = ActorRegistry.For(Context.System).Get<RepairBudgetActor>();
-        _parts.RepairJobs.Attach(Context.ActorOf(RepairStarterActor.Props(_parts.Context, _parts.Peers, budget), "repair-jobs"));
+        _parts.RepairJobs.Attach(Context.ActorOf(RepairStarterActor.Props(_node, _peers, budget), "repair-jobs"));
     }
 }

@@ -83,70 +83,23 @@ public sealed class AkkaKvNode : IAsyncDisposable
     public static Task<AkkaKvNode> StartAsync(NodeSettings settings, CancellationToken cancellationToken = default) =>
         StartAsync(settings, _ => { }, cancellationToken);
 
-    /// <summary>Starts a node with some of its services replaced.</summary>
+    /// <summary>
+    /// Starts a node with some of its services replaced. The stages are the HTTP server, the stores (<see cref="NodeParts.Open"/>), the
+    /// Redis listener, the actor system (whose own stages are in <see cref="NodeSupervisorActor"/>) and the warm-up.
+    /// </summary>
     internal static async Task<AkkaKvNode> StartAsync(
         NodeSettings settings, Action<IServiceCollection> configure, CancellationToken cancellationToken = default)
     {
         var addresses = await HttpAddresses
             .OfAsync(settings, host => Dns.GetHostAddressesAsync(host, cancellationToken), HttpAddresses.IsOwn)
             .ConfigureAwait(false);
-        var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { Args = [], ContentRootPath = AppContext.BaseDirectory });
-        builder.Configuration.Sources.Clear();
-        builder.Configuration.AddInMemoryCollection(NodeTelemetry.Variables());
-        builder.Logging.ClearProviders().SetMinimumLevel(settings.LogLevel)
-            .AddFilter("Microsoft", Max(settings.LogLevel, LogLevel.Warning))
-            // StartAsync already throws a one-sentence reason for a failed start. The host would log it again with a stack trace.
-            .AddFilter("Microsoft.Extensions.Hosting", LogLevel.None)
-            // While this category is enabled at any level, every request allocates an activity and a logging scope.
-            .AddFilter("Microsoft.AspNetCore.Hosting.Diagnostics", LogLevel.None);
-        if (settings.Telemetry.LogsJson)
-            builder.Logging.AddJsonConsole(
-                console => (console.UseUtcTimestamp, console.TimestampFormat) = (true, "yyyy-MM-dd'T'HH:mm:ss.fff'Z'"));
-        else
-            builder.Logging.AddSimpleConsole(
-                console => (console.SingleLine, console.TimestampFormat) = (true, "yyyy-MM-dd'T'HH:mm:ss.fffzzz "));
-        builder.Services.Configure<Microsoft.Extensions.Logging.Console.ConsoleLoggerOptions>(
-            console => console.LogToStandardErrorThreshold = LogLevel.Trace);
-        builder.Services.AddSingleton<LoggerFactory>();
-        builder.Services.AddSingleton<ILoggerFactory>(provider =>
-            new QueuedLoggerFactory(provider.GetRequiredService<LoggerFactory>(), provider.GetRequiredService<NodeMeters>().Log));
-        builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
-        builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = RequestLimit + ConnectionLimit);
-        configure(builder.Services);
-        AkkaKvHosting.AddNode(builder.Services, settings);
-        NodeTelemetry.Add(builder.Services, settings);
-        MetricsPort.Add(builder.Services, settings, addresses);
-        if (settings.Security.Http is not null) builder.WebHost.UseKestrelHttpsConfiguration();
-        builder.WebHost.ConfigureKestrel(kestrel => HttpServer.Configure(kestrel, settings, addresses));
         NodeParts? node = null;
-        var descriptors = Descriptors.OfThisProcess();
-        builder.Services.AddSingleton<LoopTransport>();
-        builder.Services.AddSingleton<IConnectionListenerFactory>(provider => new BoundedTransport(
-            LoopTransport.IsSupported
-                ? provider.GetRequiredService<LoopTransport>()
-                : ActivatorUtilities.CreateInstance<SocketTransportFactory>(provider),
-            new ConnectionLimiter(settings.HttpConnections, () => node?.Traffic.Descriptors ?? descriptors),
-            provider.GetRequiredService<ILoggerFactory>()));
-
-        var app = builder.Build();
+        var app = BuildHost(settings, addresses, configure, () => node);
         NodeSystems? systems = null;
         RedisListener? redis = null;
         try
         {
-            if (LoopTransport.IsSupported)
-            {
-                var transport = app.Services.GetRequiredService<LoopTransport>();
-                app.Services.GetRequiredService<LoopWatchdog>().Watch(() => transport.Loops);
-            }
-
-            app.Use(next => http => ServerErrors.InvokeAsync(http, next));
-            app.Use(next => new ConnectionDrain(() => node is { Lifecycle.IsDraining: true }, next).InvokeAsync);
-            var early = new EarlyResponses();
-            app.Use(next => http => early.InvokeAsync(http, next));
-            app.Use(next => new KeyShortcut(app.Services, next).InvokeAsync);
-            app.UseRouting();
-            app.MapAkkaKv();
-            NodeTelemetry.Map(app, settings);
+            var early = MapRoutes(app, settings, () => node);
             // Start the HTTP server before opening the stores, so that health checks get a response during log replay after a crash.
             await app.StartAsync(cancellationToken).ConfigureAwait(false);
             node = app.Services.GetRequiredService<NodeParts>();
@@ -191,6 +144,70 @@ public sealed class AkkaKvNode : IAsyncDisposable
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync() => await StopAsync().ConfigureAwait(false);
+
+    /// <summary>Builds the host that owns the node's process-wide services and its HTTP server. Nothing is started or opened yet.</summary>
+    /// <remarks>The function <c>node</c> returns null until the stores are open.</remarks>
+    private static WebApplication BuildHost(
+        NodeSettings settings, IReadOnlyList<IPAddress> addresses, Action<IServiceCollection> configure, Func<NodeParts?> node)
+    {
+        var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { Args = [], ContentRootPath = AppContext.BaseDirectory });
+        builder.Configuration.Sources.Clear();
+        builder.Configuration.AddInMemoryCollection(NodeTelemetry.Variables());
+        builder.Logging.ClearProviders().SetMinimumLevel(settings.LogLevel)
+            .AddFilter("Microsoft", Max(settings.LogLevel, LogLevel.Warning))
+            // StartAsync already throws a one-sentence reason for a failed start. The host would log it again with a stack trace.
+            .AddFilter("Microsoft.Extensions.Hosting", LogLevel.None)
+            // While this category is enabled at any level, every request allocates an activity and a logging scope.
+            .AddFilter("Microsoft.AspNetCore.Hosting.Diagnostics", LogLevel.None);
+        if (settings.Telemetry.LogsJson)
+            builder.Logging.AddJsonConsole(
+                console => (console.UseUtcTimestamp, console.TimestampFormat) = (true, "yyyy-MM-dd'T'HH:mm:ss.fff'Z'"));
+        else
+            builder.Logging.AddSimpleConsole(
+                console => (console.SingleLine, console.TimestampFormat) = (true, "yyyy-MM-dd'T'HH:mm:ss.fffzzz "));
+        builder.Services.Configure<Microsoft.Extensions.Logging.Console.ConsoleLoggerOptions>(
+            console => console.LogToStandardErrorThreshold = LogLevel.Trace);
+        builder.Services.AddSingleton<LoggerFactory>();
+        builder.Services.AddSingleton<ILoggerFactory>(provider =>
+            new QueuedLoggerFactory(provider.GetRequiredService<LoggerFactory>(), provider.GetRequiredService<NodeMeters>().Log));
+        builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
+        builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = RequestLimit + ConnectionLimit);
+        configure(builder.Services);
+        AkkaKvHosting.AddNode(builder.Services, settings);
+        NodeTelemetry.Add(builder.Services, settings);
+        MetricsPort.Add(builder.Services, settings, addresses);
+        if (settings.Security.Http is not null) builder.WebHost.UseKestrelHttpsConfiguration();
+        builder.WebHost.ConfigureKestrel(kestrel => HttpServer.Configure(kestrel, settings, addresses));
+        var descriptors = Descriptors.OfThisProcess();
+        builder.Services.AddSingleton<LoopTransport>();
+        builder.Services.AddSingleton<IConnectionListenerFactory>(provider => new BoundedTransport(
+            LoopTransport.IsSupported
+                ? provider.GetRequiredService<LoopTransport>()
+                : ActivatorUtilities.CreateInstance<SocketTransportFactory>(provider),
+            new ConnectionLimiter(settings.HttpConnections, () => node()?.Traffic.Descriptors ?? descriptors),
+            provider.GetRequiredService<ILoggerFactory>()));
+        return builder.Build();
+    }
+
+    /// <summary>Sets up the HTTP middleware and routes. Returns the middleware that responds until the node has started.</summary>
+    private static EarlyResponses MapRoutes(WebApplication app, NodeSettings settings, Func<NodeParts?> node)
+    {
+        if (LoopTransport.IsSupported)
+        {
+            var transport = app.Services.GetRequiredService<LoopTransport>();
+            app.Services.GetRequiredService<LoopWatchdog>().Watch(() => transport.Loops);
+        }
+
+        app.Use(next => http => ServerErrors.InvokeAsync(http, next));
+        app.Use(next => new ConnectionDrain(() => node() is { Lifecycle.IsDraining: true }, next).InvokeAsync);
+        var early = new EarlyResponses();
+        app.Use(next => http => early.InvokeAsync(http, next));
+        app.Use(next => new KeyShortcut(app.Services, next).InvokeAsync);
+        app.UseRouting();
+        app.MapAkkaKv();
+        NodeTelemetry.Map(app, settings);
+        return early;
+    }
 
     private async Task RunAsync()
     {

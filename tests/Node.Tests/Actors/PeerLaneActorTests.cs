@@ -23,7 +23,8 @@ public sealed class PeerLaneActorTests : TestKit
     {
         (_router, _coordinator, _store) = (CreateTestProbe(), CreateTestProbe(), CreateTestProbe());
         _node.Path.Coordinators = [_coordinator];
-        _node.Path.Senders = [_router, _coordinator];
+        _node.Path.Senders.Register(_router.Ref);
+        _node.Path.Senders.Register(_coordinator.Ref);
         _node.Path.Stores = [_store];
         var receivers = new LaneReceivers(_node.Path, Repair: ActorRefs.Nobody, Handoff: ActorRefs.Nobody, RingKeeper: ActorRefs.Nobody);
         _lane = Sys.ActorOf(PeerLaneActor.Props(

@@ -22,7 +22,7 @@ public sealed class StorageActorTests : TestKit
 
     public StorageActorTests()
         : base(ActorTests.Hocon) =>
-        _store = Sys.ActorOf(StorageActor.Props(
+        _store = Sys.ActorOf(BareStore.Props(
             [_engine], 0, new RecordMerge(Self, new WholeEpoch(_epoch, () => ++_epoch), new HybridLogicalClock(_time)), _time));
 
     [Fact]

@@ -309,7 +309,7 @@ public sealed class ClientEndpointsTests(ClientEndpointsTests.Fixture fixture) :
     {
         await using var cluster = await TestCluster.StartAsync(3, RedisCluster.LongTimeouts);
         for (var key = 0; key < 30; key++) await cluster.Http.PutAsync($"/kv/app/{key}?w=all", "value");
-        cluster[0].Running.Parts.Diagnostics.Members.Attach((_, _) => Task.FromException<NodeReport?>(new TimeoutException()));
+        cluster[0].Running.Parts.Diagnostics.Members.Send = (_, _) => Task.FromException<NodeReport?>(new TimeoutException());
 
         var sizes = ApiJson.Deserialize<PrefixSizesResponse>((await cluster.Http.GetAsync("/cluster/sizes")).Body);
         var disconnect = await cluster.Http.PostAsync("/cluster/clients:disconnect?id=n2/1", "");

@@ -122,7 +122,7 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
             object query = _parts.Peers.Features.Knows(member.ReplicaId, NodeFeature.NodeReports)
                 ? new NodeReportQuery(WithHistory: false)
                 : new LoadQuery(ring.Epoch);
-            Context.ActorSelection(new RootActorPath(address) + LoadReporterActor.Path).Tell(query);
+            Context.ActorSelection(new RootActorPath(address) + MemberActors.ReporterPath).Tell(query);
         }
     }
 

@@ -85,7 +85,7 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
             ReportVerdict(ring, changed);
             // The lane can stay open when only one direction is cut. Requests or responses are then lost, so notify their senders.
             if (changed.Kind == HealthState.Up) continue;
-            foreach (var sender in _path.Senders) sender.Tell(new PeerLost(changed.Replica));
+            _path.Senders.TellAll(new PeerLost(changed.Replica), Self);
         }
 
         // Lane traffic keeps a member up even if its Akka association is broken, but ring changes need the association.

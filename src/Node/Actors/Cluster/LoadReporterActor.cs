@@ -18,10 +18,6 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal sealed class LoadReporterActor : ReceiveActor, IWithTimers
 {
-    public const string Path = "/user/akkakv/load";
-
-    public static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(1);
-
     /// <summary>The interval grows with the cluster, so that each node handles a constant rate of reports.</summary>
     private static readonly TimeSpan PollIntervalPerMember = TimeSpan.FromSeconds(4);
 

@@ -15,9 +15,6 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal sealed class ReclaimActor : ReceiveActor, IWithTimers, IDisposable
 {
-    public const string Path = "/user/akkakv/reclaim";
-
-    public static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan MaximumTickInterval = TimeSpan.FromSeconds(30);
 
     private readonly NodeContext _node;

@@ -45,7 +45,7 @@ internal sealed class StorageActor : ActorBase, IStorePort
     private readonly StoreReplica _replica;
     private readonly Action<Exception?> _tellCommitted;
     private readonly NativeBuffer _cacheMemory;
-    private readonly LoopLocal<StoreReplica>? _published;
+    private readonly LoopLocal<StoreReplica> _published;
     private readonly ReplicaSpans _spans;
     private readonly DelayLog _delays;
     private readonly Action<Exception?> _tellSynced;
@@ -56,55 +56,39 @@ internal sealed class StorageActor : ActorBase, IStorePort
     private bool _isRetryScheduled;
 
     /// <summary>Creates the writer of one store.</summary>
-    /// <param name="stores">All stores of the node; scans read all of them.</param>
+    /// <param name="environment">What the node's stores share.</param>
     /// <param name="index">The store that this actor writes.</param>
     /// <param name="merge">Merges a write with the record that the store holds.</param>
-    /// <param name="time">The clock, for deadlines.</param>
-    /// <param name="keepsLeaves">True if the store has a Merkle tree. Each batch then includes its leaf changes.</param>
-    /// <param name="taken">Records which ring the store uses; may be null.</param>
     /// <param name="hints">Adds hints to the batches; null for a store without hints.</param>
-    /// <param name="gate">Rejects requests while the disk cannot be trusted; null to accept all.</param>
-    /// <param name="keyIndexes">The key index of each store; the default for stores without one.</param>
-    /// <param name="cacheBytes">The size of the store's row cache.</param>
-    /// <param name="published">Receives the replica, so that the coordinator on this loop can read cached rows; may be null.</param>
-    /// <param name="changes">Receives the changed keys, for watchers; may be null.</param>
-    /// <param name="metadata">Writes purge numbers and dot epochs; null to create a writer for this store.</param>
-    /// <param name="transactionRows">Receives the keys that hold intents or before-images; may be null.</param>
-    /// <param name="lastChanges">Receives the changed tokens, for incremental backups; may be null.</param>
-    /// <param name="meters">Receives spans and slow disk operations; may be null.</param>
-    public StorageActor(
-        ImmutableArray<IStorageEngine> stores, int index, RecordMerge merge, TimeProvider time, bool keepsLeaves = false,
-        AppliedRing? taken = null, HintStore? hints = null, ReplicaGate? gate = null, ImmutableArray<KeyIndex> keyIndexes = default,
-        int cacheBytes = 0, LoopLocal<StoreReplica>? published = null, IChangeSink? changes = null, MetadataWriter? metadata = null,
-        TransactionRows? transactionRows = null, LastChanges? lastChanges = null, NodeMeters? meters = null)
+    /// <param name="published">Receives the replica, so that the coordinator on this loop can read cached rows.</param>
+    public StorageActor(StoreEnvironment environment, int index, RecordMerge merge, HintStore? hints, LoopLocal<StoreReplica> published)
     {
-        meters ??= NodeMeters.Unobserved;
-        _spans = new ReplicaSpans(meters.Tracer);
-        _delays = meters.Delays;
+        _spans = new ReplicaSpans(environment.Meters.Tracer);
+        _delays = environment.Meters.Delays;
         _tellSynced = TellSynced;
-        _stores = stores;
-        _keyIndexes = keyIndexes.IsDefault ? [] : keyIndexes;
-        _engine = stores[index];
+        _stores = environment.Stores;
+        _keyIndexes = environment.KeyIndexes;
+        _engine = _stores[index];
         _purges = merge.Purges;
-        _metadata = metadata ?? new MetadataWriter();
+        _metadata = environment.Metadata;
         _self = Self;
         _readers = new(_engine, ReadLimit, RespondToReads, _delays);
 
         // There is at most one fetch for each write that waits for its row, so this limit is never reached.
         _fetchers = new(_engine, PendingWrites.Limit, TellFetched, _delays);
         _tellCommitted = failure => _self.Tell(new Committed(this, failure), _self);
-        _cacheMemory = new NativeBuffer(cacheBytes);
+        _cacheMemory = new NativeBuffer(environment.RowCacheBytes);
         _published = published;
         var cache = new RowCache(_cacheMemory.Memory);
-        _replica = new StoreReplica(this, _engine, merge, time, keepsLeaves, !_keyIndexes.IsEmpty, cache, stores)
+        _replica = new StoreReplica(this, _engine, merge, environment.Time, environment.KeepsLeaves, !_keyIndexes.IsEmpty, cache, _stores)
         {
             Hints = hints,
-            Gate = gate,
-            Space = gate?.Space,
-            Changes = changes,
-            TransactionRows = transactionRows,
-            LastChanges = lastChanges,
-            OnRingApplied = taken is null ? null : epoch => taken.Note(index, epoch),
+            Gate = environment.Gate,
+            Space = environment.Gate?.Space,
+            Changes = environment.Changes,
+            TransactionRows = environment.TransactionRows,
+            LastChanges = environment.LastChanges,
+            OnRingApplied = epoch => environment.AppliedRing.Note(index, epoch),
         };
     }
 
@@ -134,21 +118,16 @@ internal sealed class StorageActor : ActorBase, IStorePort
     private sealed record Fetched(IReadOnlyList<FetchedRow> Rows);
 
     public static Props Props(
-        ImmutableArray<IStorageEngine> stores, int index, RecordMerge merge, TimeProvider time, bool keepsLeaves = false,
-        AppliedRing? taken = null, HintStore? hints = null, ReplicaGate? gate = null, ImmutableArray<KeyIndex> keyIndexes = default,
-        int cacheBytes = 0, LoopLocal<StoreReplica>? published = null, IChangeSink? changes = null, MetadataWriter? metadata = null,
-        TransactionRows? transactionRows = null, LastChanges? lastChanges = null, NodeMeters? meters = null) =>
-        Akka.Actor.Props.Create(() => new StorageActor(
-            stores, index, merge, time, keepsLeaves, taken, hints, gate, keyIndexes, cacheBytes, published, changes, metadata,
-            transactionRows, lastChanges, meters));
+        StoreEnvironment environment, int index, RecordMerge merge, HintStore? hints, LoopLocal<StoreReplica> published) =>
+        Akka.Actor.Props.Create(() => new StorageActor(environment, index, merge, hints, published));
 
     /// <inheritdoc/>
-    protected override void PreStart() => _published?.Value = _replica;
+    protected override void PreStart() => _published.Value = _replica;
 
     /// <inheritdoc/>
     protected override void PostStop()
     {
-        _published?.Value = null;
+        _published.Value = null;
         _replica.Close();
 
         // Unmapping a large cache would stall the loop's lanes, so peers would wait for this node instead of seeing it stop.

@@ -48,20 +48,20 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
     private long _lastWarning = long.MinValue / 2;
 
     /// <summary>Creates a coordinator.</summary>
-    /// <param name="sender">Its index in <see cref="RequestPath.Senders"/>, which is one more than that of its event loop.</param>
+    /// <param name="loop">Its event loop.</param>
     /// <param name="node">This node.</param>
     /// <param name="disk">Its data directory and stores.</param>
     /// <param name="peers">The state of the other nodes.</param>
     /// <param name="traffic">Admission control and load statistics.</param>
     /// <param name="path">The node's stores and lanes.</param>
-    public CoordinatorActor(int sender, NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, RequestPath path)
+    public CoordinatorActor(int loop, NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, RequestPath path)
     {
-        _mark = traffic.NewMark(sender);
+        _mark = traffic.NewMark(path.Senders.Register(Self));
         _node = node;
         _traffic = traffic;
         _path = path;
         _self = Self;
-        _replicas = new ReplicaSender(path, node.Self, _self, loop: sender - 1);
+        _replicas = new ReplicaSender(path, node.Self, _self, loop);
         // A slow relay is bypassed before its targets are replaced with fallback nodes.
         _relays = _replicas.UseRelays(node, peers, patience: node.Settings.Hints.StandInAfter / 2);
         _load = traffic.Load.NewPart();
@@ -95,8 +95,8 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
                 PresentCollection = (head, timeout, then) =>
                     path.Transactions.Present(head, timeout, reply => _self.Tell(new RoutedRead(reply, then), _self)),
                 QuietAfterMilliseconds = (long)node.Settings.FailoverAfter.TotalMilliseconds / 5,
-                PeerQuiet = peer => path.Routers.OnLoop(sender - 1).Tell(new RequestRouterActor.PeerQuiet(peer), _self),
-                SpeedChanged = slow => peers.NoteSlow(sender, slow),
+                PeerQuiet = peer => path.Routers.OnLoop(loop).Tell(new RequestRouterActor.PeerQuiet(peer), _self),
+                SpeedChanged = slow => peers.NoteSlow(loop, slow),
             },
             this)
         {
@@ -104,7 +104,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
         };
         _queue = new CoordinatorQueue(
             _coordinator, this, traffic.Admission, row => path.ReplicaOnThisLoop(row.Token)?.EstimateBytes(row),
-            new SpareRate(() => traffic.Loops[sender - 1].BusyTime), disk.Memory.LargeReadBytes / traffic.LoopCount);
+            new SpareRate(() => traffic.Loops[loop].BusyTime), disk.Memory.LargeReadBytes / traffic.LoopCount);
     }
 
     private sealed record RoutedRead(ClientReply Reply, Action<ClientReply> Then)
@@ -112,8 +112,8 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
 
     private sealed class Sweep : IDeadLetterSuppression;
 
-    public static Props Props(int sender, NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, RequestPath path) =>
-        Akka.Actor.Props.Create(() => new CoordinatorActor(sender, node, disk, peers, traffic, path));
+    public static Props Props(int loop, NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, RequestPath path) =>
+        Akka.Actor.Props.Create(() => new CoordinatorActor(loop, node, disk, peers, traffic, path));
 
     /// <inheritdoc/>
     public void Send(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch)

@@ -33,11 +33,12 @@ internal sealed class ReplicaClientActor : ReceiveActor
     /// <summary>Creates the actor.</summary>
     /// <param name="node">This node.</param>
     /// <param name="peers">The state of the other nodes.</param>
-    /// <param name="mark">Marks the numbers of its requests (<see cref="SenderMark"/>).</param>
+    /// <param name="traffic">Issues the mark for its request numbers.</param>
     /// <param name="path">The node's stores and lanes.</param>
-    public ReplicaClientActor(NodeContext node, PeerTable peers, ulong mark, RequestPath path)
+    public ReplicaClientActor(NodeContext node, PeerTable peers, Traffic traffic, RequestPath path)
     {
-        (_node, _mark) = (node, mark);
+        _node = node;
+        _mark = traffic.NewMark(path.Senders.Register(Self));
         _replicas = new ReplicaSender(path, node.Self, Self);
         _relays = _replicas.UseRelays(node, peers, RelayPatience);
         Receive<ReplicaClientRequest>(request => OnRequests([request], path));
@@ -57,8 +58,8 @@ internal sealed class ReplicaClientActor : ReceiveActor
 
     private long Now => Monotonic.Milliseconds(_node.Time);
 
-    public static Props Props(NodeContext node, PeerTable peers, ulong mark, RequestPath path) =>
-        Akka.Actor.Props.Create(() => new ReplicaClientActor(node, peers, mark, path));
+    public static Props Props(NodeContext node, PeerTable peers, Traffic traffic, RequestPath path) =>
+        Akka.Actor.Props.Create(() => new ReplicaClientActor(node, peers, traffic, path));
 
     /// <inheritdoc/>
     protected override void PostStop() => FailAll(_ => true, RefusalReason.Unreachable, "this node is stopping");

@@ -48,14 +48,14 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
     private long _sentCount;
 
     public RequestRouterActor(
-        NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, NodeLifecycle life, RequestPath path, int loop, int sender)
+        NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, NodeLifecycle life, RequestPath path, int loop)
     {
         _loop = loop;
         _node = node;
         _peers = peers;
         _life = life;
         _path = path;
-        _mark = traffic.NewMark(sender);
+        _mark = traffic.NewMark(path.Senders.Register(Self));
         _router = new RequestRouter<Client>(
             RouterEnvironments.Of(node, disk, peers, traffic, WhyNotReady) with
             {
@@ -110,11 +110,10 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
     /// <param name="Number">The number of its <see cref="RouterRequest"/>; null if the actor sent the bare request.</param>
     internal readonly record struct Client(IActorRef Actor, ulong? Number);
 
-    /// <summary>The props of the router on an event loop, with its index in <see cref="RequestPath.Senders"/>.</summary>
+    /// <summary>The props of the router on an event loop.</summary>
     public static Props Props(
-        NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, NodeLifecycle life, RequestPath path, int loop = 0,
-        int sender = 0) =>
-        Akka.Actor.Props.Create(() => new RequestRouterActor(node, disk, peers, traffic, life, path, loop, sender));
+        NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, NodeLifecycle life, RequestPath path, int loop = 0) =>
+        Akka.Actor.Props.Create(() => new RequestRouterActor(node, disk, peers, traffic, life, path, loop));
 
     /// <inheritdoc/>
     public bool TrySend(RoutedRequest<Client> request)

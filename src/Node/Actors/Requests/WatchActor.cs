@@ -42,14 +42,18 @@ internal sealed class WatchActor : ActorBase, IWatchPort
 
     /// <summary>Creates the actor.</summary>
     /// <param name="parts">The node.</param>
-    /// <param name="sender">Its index in <see cref="RequestPath.Senders"/>.</param>
     /// <param name="path">The node's coordinators and lanes.</param>
     /// <param name="router">The node's router.</param>
     /// <param name="log">The log to which the node's stores publish.</param>
-    public WatchActor(NodeParts parts, int sender, RequestPath path, IActorRef router, ChangeLog log)
+    public WatchActor(NodeParts parts, RequestPath path, IActorRef router, ChangeLog log)
     {
         var (node, peers, life) = (parts.Context, parts.Peers, parts.Lifecycle);
-        (_handle, _mark, _path, _router, _log, _self) = (parts.Watches, parts.Traffic.NewMark(sender), path, router, log, Self);
+        _mark = parts.Traffic.NewMark(path.Senders.Register(Self));
+        _handle = parts.Watches;
+        _path = path;
+        _router = router;
+        _log = log;
+        _self = Self;
         _members = new ReplicaSender(path, node.Self, _self);
         _environment = new WatchEnvironment(node.Self, node.Settings.Watch, node.Time, Random.Shared, peers.IsReachable)
         {
@@ -73,8 +77,8 @@ internal sealed class WatchActor : ActorBase, IWatchPort
 
     private sealed record Tick(long At) : IDeadLetterSuppression;
 
-    public static Props Props(NodeParts parts, int sender, RequestPath path, IActorRef router, ChangeLog log) =>
-        Akka.Actor.Props.Create(() => new WatchActor(parts, sender, path, router, log));
+    public static Props Props(NodeParts parts, RequestPath path, IActorRef router, ChangeLog log) =>
+        Akka.Actor.Props.Create(() => new WatchActor(parts, path, router, log));
 
     void IWatchPort.Send(ReplicaId member, ulong number, ChangeRequest request, long deadline) =>
         _members.Enqueue(member, _mark | number, request, deadline, long.MaxValue);

@@ -10,13 +10,8 @@ internal delegate Task<NodeReport?> QueryMemberCompaction(RingMember member, Com
 /// There is no coordinator: each member runs its own part, so any node can report progress, and the run survives the node that started it.
 /// Runs are numbered, and a member starts a run only if its number is higher than that of the previous one.
 /// </remarks>
-internal sealed class ClusterCompaction(NodeContext node, PeerTable peers)
+internal sealed class ClusterCompaction(NodeContext node, PeerTable peers, QueryMemberCompaction ask)
 {
-    private volatile QueryMemberCompaction _ask = (_, _) => Task.FromResult<NodeReport?>(null);
-
-    /// <summary>Sends later queries through a new actor system.</summary>
-    public void Attach(QueryMemberCompaction ask) => _ask = ask;
-
     /// <summary>Starts a run, unless one is in progress. Returns the progress in either case.</summary>
     public async Task<CompactionResponse> StartAsync(Ring ring)
     {
@@ -34,7 +29,7 @@ internal sealed class ClusterCompaction(NodeContext node, PeerTable peers)
         if (member.ReplicaId != node.Self && !peers.IsReachable(member.ReplicaId)) return unreachable;
         if (!peers.Features.Knows(member.ReplicaId, NodeFeature.Reclaim))
             return unreachable with { State = MemberCompactionInfo.Unsupported };
-        if (await _ask(member, new CompactionQuery(run)).ConfigureAwait(false) is not { } report) return unreachable;
+        if (await ask(member, new CompactionQuery(run)).ConfigureAwait(false) is not { } report) return unreachable;
         try
         {
             return ApiJson.Deserialize<MemberCompactionInfo>(report.Json) with { Name = member.Name };

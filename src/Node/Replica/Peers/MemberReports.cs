@@ -12,7 +12,7 @@ internal delegate Task<NodeReport?> RequestMemberReport(RingMember member, NodeR
 /// Concurrent callers share one round of requests, and its result is cached for <see cref="Freshness"/>. Members that are unreachable or
 /// whose release does not support reports are skipped. Reports stay raw JSON, because their fields depend on the sender's release.
 /// </remarks>
-internal sealed class MemberReports(NodeContext node, PeerTable peers)
+internal sealed class MemberReports(NodeContext node, PeerTable peers, RequestMemberReport send)
 {
     private static readonly TimeSpan Freshness = TimeSpan.FromSeconds(1);
 
@@ -23,7 +23,9 @@ internal sealed class MemberReports(NodeContext node, PeerTable peers)
     private ImmutableDictionary<ReplicaId, AutoscalerInfo> _autoscalers = [];
     private ImmutableDictionary<ReplicaId, string> _autoscaleModes = [];
     private ImmutableDictionary<ReplicaId, ReplacementInfo> _replacements = [];
-    private volatile RequestMemberReport _ask = (_, _) => Task.FromResult<NodeReport?>(null);
+
+    /// <summary>Sends a query to a member. Tests replace it to script the reports.</summary>
+    public RequestMemberReport Send { get; set; } = send;
 
     /// <summary>The latest decision of an autoscaler that runs on a peer; null if none has been reported.</summary>
     public AutoscalerInfo? PeerAutoscaler => Volatile.Read(ref _autoscalers)
@@ -52,9 +54,6 @@ internal sealed class MemberReports(NodeContext node, PeerTable peers)
         var hasYetToReport = LastSpaceOf(peer) is null && peers.Features.Knows(peer, NodeFeature.NodeReports);
         return hasYetToReport ? AutoscalerRole.Candidate : AutoscalerRole.None;
     }
-
-    /// <summary>Sends later queries through a new actor system.</summary>
-    public void Attach(RequestMemberReport ask) => _ask = ask;
 
     /// <summary>
     /// The certificates and listeners in a member's latest report; null if it has not reported any. They are kept while the member is
@@ -90,7 +89,7 @@ internal sealed class MemberReports(NodeContext node, PeerTable peers)
     /// <summary>Asks a member, or a node that is waiting to join, for its limits. Returns null if it does not report them.</summary>
     public async Task<TransferLimitsInfo?> TransferLimitsAsync(RingMember member) =>
         peers.Features.Knows(member.ReplicaId, NodeFeature.NodeReports)
-        && await _ask(member, new NodeReportQuery(false)).ConfigureAwait(false) is { } report && Parsed(report.Json) is { } json
+        && await Send(member, new NodeReportQuery(false)).ConfigureAwait(false) is { } report && Parsed(report.Json) is { } json
             ? SectionOf<TransferLimitsInfo>(json, "transferLimits")
             : null;
 
@@ -99,7 +98,7 @@ internal sealed class MemberReports(NodeContext node, PeerTable peers)
         var members = ring.Members.Where(member => member.ReplicaId == node.Self || peers.IsReachable(member.ReplicaId))
             .Where(member => peers.Features.Knows(member.ReplicaId, NodeFeature.NodeReports));
         var responses = await Task.WhenAll(
-            members.Select(async member => (member.ReplicaId, Report: await _ask(member, query).ConfigureAwait(false))))
+            members.Select(async member => (member.ReplicaId, Report: await Send(member, query).ConfigureAwait(false))))
             .ConfigureAwait(false);
         var reports = responses.Select(response => (response.ReplicaId, Json: response.Report is { } report ? Parsed(report.Json) : null))
             .Where(response => response.Json is not null)

@@ -3,10 +3,10 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>Connects a node's Redis server to those of its peers, over the lanes of the current actor system. Thread-safe.</summary>
-internal sealed class RedisLink(NodeContext node, PeerTable peers) : IRedisPeers
+internal sealed class RedisLink(NodeContext node, PeerTable peers, ReplicaLink replicas) : IRedisPeers
 {
     /// <summary>How long a request to a peer may take.</summary>
-    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     private static readonly Task<ReplicaReply> _unavailable =
         Task.FromResult<ReplicaReply>(new ReplicaRefusal(RefusalReason.Unreachable, "the node is starting or stopping"));
@@ -16,9 +16,6 @@ internal sealed class RedisLink(NodeContext node, PeerTable peers) : IRedisPeers
 
     /// <summary>Runs the commands that peers forward. It must not block or throw.</summary>
     public Func<ForwardCommands, Task<ReplicaReply>>? Executor { get; set; }
-
-    /// <summary>Sends requests to peers, with this type's timeout.</summary>
-    public ReplicaLink Lanes { get; } = new();
 
     public ReplicaId Self => node.Self;
 
@@ -53,7 +50,7 @@ internal sealed class RedisLink(NodeContext node, PeerTable peers) : IRedisPeers
     /// <summary>Sends a request to the server of any node. Completes on any thread, with the response or a rejection.</summary>
     public Task<ReplicaReply> AskAsync(ReplicaId server, RedisRequest request) => request switch
     {
-        _ when server != Self => Lanes.AskAsync(server, request, CancellationToken.None),
+        _ when server != Self => replicas.AskWithinAsync(server, request, Timeout),
         ForwardCommands commands => Executor?.Invoke(commands) ?? _unavailable,
         _ => Broker?.Invoke((ChannelRequest)request) ?? _unavailable,
     };

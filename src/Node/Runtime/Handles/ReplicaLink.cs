@@ -6,6 +6,9 @@ namespace AkkaKv.Node;
 /// <remarks>Background tasks hold the <see cref="ReplicaClient"/> of their own actor system instead, so that they end with it.</remarks>
 internal sealed class ReplicaLink
 {
+    private static readonly Task<ReplicaReply> Starting =
+        Task.FromResult<ReplicaReply>(new ReplicaRefusal(RefusalReason.Unreachable, "the node is starting"));
+
     private volatile ReplicaClient? _client;
 
     public void Attach(ReplicaClient client) => _client = client;
@@ -15,6 +18,9 @@ internal sealed class ReplicaLink
 
     /// <summary>Sends a request that the replica rejects if the key's owners have changed since the ring with this epoch.</summary>
     public Task<ReplicaReply> AskAsync(ReplicaId replica, ReplicaRequest request, long ringEpoch, CancellationToken cancellation) =>
-        _client?.AskAsync(replica, request, ringEpoch, cancellation)
-        ?? Task.FromResult<ReplicaReply>(new ReplicaRefusal(RefusalReason.Unreachable, "the node is starting"));
+        _client?.AskAsync(replica, request, ringEpoch, cancellation) ?? Starting;
+
+    /// <summary>Sends a request with its own timeout.</summary>
+    public Task<ReplicaReply> AskWithinAsync(ReplicaId replica, ReplicaRequest request, TimeSpan timeout) =>
+        _client?.Within(timeout).AskAsync(replica, request, CancellationToken.None) ?? Starting;
 }

@@ -5,7 +5,7 @@ namespace AkkaKv.Node;
 
 /// <summary>
 /// The node components that live as long as the process and outlive actor system restarts. This type opens and closes them in the right
-/// order. Each feature has its own handle, to which every new actor system attaches its actors.
+/// order. A component that needs an actor has a handle, to which every new actor system attaches that actor.
 /// </summary>
 internal sealed class NodeParts : IAsyncDisposable, IDisposable
 {
@@ -19,11 +19,12 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
             QueueMemory = Memory.Open("peer-queues", long.MaxValue),
         };
         Peers.Space.IsReachable = Peers.IsReachable;
-        Redis = new RedisLink(context, Peers);
+        Redis = new RedisLink(context, Peers, Replicas);
         Traffic = new Traffic(context, disk, Memory);
         Lifecycle = new NodeLifecycle(context, disk, Peers);
-        Reports = new MemberReports(context, Peers);
-        Diagnostics = new ClientDiagnostics(context, disk, Peers, Traffic);
+        var memberActors = new MemberActors(Lifecycle, Peers.Addresses);
+        Reports = new MemberReports(context, Peers, memberActors.RequestReportAsync);
+        Diagnostics = new ClientDiagnostics(context, disk, Peers, Traffic, memberActors);
         Replacement = new MemberReplacement(context, Peers, Reports, RingChanges);
         Findings = new FindingLog(context.Time);
         Explainer = new KeyExplainer(context.Self, Replicas.AskAsync);
@@ -35,7 +36,7 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
         if (Moves.Log.Damage is { } damage) disk.Directory.AddNotice($"{damage} Unfinished partition transfers start over");
         Repairs = new RepairLog(context.Time);
         RepairJobs = new RepairJobsHandle(jobExchange);
-        Reclaim = new ReclaimHandle(context, disk, Peers);
+        Reclaim = new ReclaimHandle(context, disk, Peers, memberActors.QueryCompactionAsync);
         Backups = new BackupHandle(context, Replicas.AskAsync);
         Gateway = new RouterGateway(this);
         Transactions = new TransactionsHandle(this);

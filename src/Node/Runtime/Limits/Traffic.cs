@@ -86,7 +86,7 @@ internal sealed class Traffic : IEventLoops, IDisposable
     /// Returns a new mark for an actor's request numbers. It differs from the marks of the actor's previous incarnations, in this process
     /// and earlier ones, so late responses to them can be recognized.
     /// </summary>
-    /// <param name="sender">The actor's index in <c>RequestPath.Senders</c>.</param>
+    /// <param name="sender">The actor's index in the <see cref="SenderTable"/>.</param>
     public ulong NewMark(int sender) =>
         SenderMark.Of(sender, _generations.AddOrUpdate(sender, (byte)(_starts * MarksPerStart), (_, last) => (byte)(last + 1)));
 

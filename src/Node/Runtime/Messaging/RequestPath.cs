@@ -14,12 +14,7 @@ internal sealed class RequestPath
     private readonly ConcurrentDictionary<ReplicaId, IActorRef> _lanes = new();
     private readonly ConcurrentDictionary<ReplicaId, ImmutableArray<IActorRef>> _loopLanes = new();
 
-    /// <summary>
-    /// The actors that send requests to other nodes: the first router, the coordinators, the <see cref="ReplicaClientActor"/>, the
-    /// <see cref="WatchActor"/> and the other routers, in this order. An actor's index is part of its request numbers
-    /// (<see cref="SenderMark"/>), so that a lane can route responses back.
-    /// </summary>
-    public ImmutableArray<IActorRef> Senders { get; set; } = [];
+    public SenderTable Senders { get; } = new();
 
     public Routers Routers { get => field ?? throw new InvalidOperationException("There are no routers."); set; }
 

@@ -70,11 +70,10 @@ internal sealed class LaneDelivery(
     /// <inheritdoc/>
     public bool TryDeliverResponse(WorkResponse response)
     {
-        var senders = receivers.Path.Senders;
-        if (SenderMark.SenderOf(response.Number) is var sender && sender >= senders.Length) return false;
+        if (receivers.Path.Senders.SenderOf(response.Number) is not { } sender) return false;
         peer.Activity.ResponseReceived();
         receivers.Path.Lag?.Writes.OnResponse(peer.ReplicaId, response.Number, response.Message);
-        _toSenders.Add(senders[sender], response);
+        _toSenders.Add(sender, response);
         return true;
     }
 
@@ -119,8 +118,5 @@ internal sealed class LaneDelivery(
     public void NotifyOpened() => receivers.Handoff.Tell(new PeerOpened(peer.ReplicaId), lane);
 
     /// <summary>Tells all request senders that the peer may never respond to their requests in flight.</summary>
-    public void NotifyLost()
-    {
-        foreach (var sender in receivers.Path.Senders) sender.Tell(new PeerLost(peer.ReplicaId), lane);
-    }
+    public void NotifyLost() => receivers.Path.Senders.TellAll(new PeerLost(peer.ReplicaId), lane);
 }

@@ -22,7 +22,7 @@ public sealed class WritePathTests() : TestKit(ActorTests.Hocon)
         var random = new Random(3);
         var clock = new HybridLogicalClock(TimeProvider.System);
         var (tables, stores) = Open(files);
-        var actors = stores.Select((_, index) => Sys.ActorOf(StorageActor.Props(
+        var actors = stores.Select((_, index) => Sys.ActorOf(BareStore.Props(
             stores, index, new RecordMerge(new ReplicaId(0xA), new WholeEpoch(1, () => 2), clock), TimeProvider.System,
             keepsLeaves: true))).ToList();
 

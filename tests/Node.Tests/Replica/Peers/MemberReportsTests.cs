@@ -107,11 +107,11 @@ public sealed class MemberReportsTests : IDisposable
 
     private MemberReports Reports(Func<RingMember, string?> response)
     {
-        _node.Parts.Reports.Attach((member, _) =>
+        _node.Parts.Reports.Send = (member, _) =>
         {
             _asked.Add(member.Name);
             return Task.FromResult(response(member) is { } json ? new NodeReport(member.ReplicaId.Value, Encoding.UTF8.GetBytes(json)) : null);
-        });
+        };
         return _node.Parts.Reports;
     }
 }

@@ -20,7 +20,7 @@ public sealed class RangeDropTests : TestKit
     private readonly IActorRef _store;
 
     public RangeDropTests()
-        : base(ActorTests.Hocon) => _store = Sys.ActorOf(StorageActor.Props(
+        : base(ActorTests.Hocon) => _store = Sys.ActorOf(BareStore.Props(
             [_engine], 0, new RecordMerge(Self, new WholeEpoch(1, () => 2), new HybridLogicalClock(TimeProvider.System)), TimeProvider.System,
             hints: new HintStore(_hints, Self, _ => false, TimeProvider.System)));
 

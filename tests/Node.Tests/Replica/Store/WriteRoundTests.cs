@@ -24,7 +24,7 @@ public sealed class WriteRoundTests : TestKit
     public WriteRoundTests()
         : base(ActorTests.Hocon)
     {
-        _store = Sys.ActorOf(StorageActor.Props([_engine], 0, MergeOf(0xA), _time));
+        _store = Sys.ActorOf(BareStore.Props([_engine], 0, MergeOf(0xA), _time));
         _rateLimiter = CreateTestProbe();
         _asker = CreateTestProbe();
     }

@@ -3,9 +3,9 @@ namespace AkkaKv.Node;
 /// <summary>Answers the first questions of an incident for the whole cluster: who sends what, what is slow, and what is large.</summary>
 internal sealed class ClientDiagnostics
 {
-    public ClientDiagnostics(NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic)
+    public ClientDiagnostics(NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, MemberActors actors)
     {
-        Members = new MemberQueries(node, peers);
+        Members = new MemberQueries(node, peers, actors);
         traffic.Monitor.Fairness.LookForRemoteTenants = new RemoteTenants(node, traffic.Monitor, Members).Look;
         Clients = new ClusterClients(node.Settings.Name, traffic.Monitor, Members);
         SlowLog = new ClusterSlowLog(node, traffic.Monitor.SlowLog, Members);

@@ -8,16 +8,15 @@ namespace AkkaKv.Node;
 internal delegate Task<TAnswer?> MemberQuery<in TQuestion, TAnswer>(RingMember member, TQuestion question);
 
 /// <summary>Carries diagnostic questions and answers between members, as JSON in a <see cref="DiagnosticQuery"/>.</summary>
-internal sealed class MemberQueries(NodeContext node, PeerTable peers)
+internal sealed class MemberQueries(NodeContext node, PeerTable peers, MemberActors actors)
 {
     /// <summary>Filled before the node starts.</summary>
     private readonly Dictionary<string, Func<byte[], Task<byte[]>>> _handlers = [];
-    private volatile Func<RingMember, object, Task<NodeReport?>> _ask = (_, _) => Task.FromResult<NodeReport?>(null);
 
     public static TimeSpan Timeout { get; } = TimeSpan.FromSeconds(8);
 
-    /// <summary>Sends later queries through a new actor system.</summary>
-    public void Attach(Func<RingMember, object, Task<NodeReport?>> ask) => _ask = ask;
+    /// <summary>Sends a query to a peer. Tests replace it to inject faults.</summary>
+    public Func<RingMember, DiagnosticQuery, Task<NodeReport?>> Send { get; set; } = actors.QueryDiagnosticsAsync;
 
     public bool CanAsk(RingMember member) => member.ReplicaId == node.Self
         || (peers.IsReachable(member.ReplicaId) && peers.Features.Knows(member.ReplicaId, NodeFeature.Version030));
@@ -37,7 +36,7 @@ internal sealed class MemberQueries(NodeContext node, PeerTable peers)
             if (!CanAsk(member)) return null;
             try
             {
-                var report = await _ask(member, new DiagnosticQuery(topic, Encode(question))).WaitAsync(patience).ConfigureAwait(false);
+                var report = await Send(member, new DiagnosticQuery(topic, Encode(question))).WaitAsync(patience).ConfigureAwait(false);
                 return report is null ? null : Decode<TAnswer>(report.Json);
             }
             catch (Exception e) when (e is TimeoutException or JsonException or InvalidOperationException)
