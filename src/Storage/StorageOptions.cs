@@ -188,6 +188,9 @@ public sealed record StorageOptions
     /// <summary>The log format to write: the older, more widely readable version unless notes are possible.</summary>
     internal uint LogVersion => NoteKeeper is null ? LogFormat.Version : LogFormat.NotedVersion;
 
+    /// <summary>Whether a flush or compaction uses direct I/O where possible. Set by <see cref="PageCachePolicy"/>.</summary>
+    internal bool BypassesPageCache { get; init; }
+
     internal bool HasHashedKeys => Sharding is not null;
 
     internal bool SummarizesRows => Sharding is not null || RowClassifier is not null;

@@ -24,7 +24,7 @@ public sealed class StorageCache
     /// </summary>
     private const long HotBlockBytes = 256 << 20;
 
-    /// <summary>Guards the table count.</summary>
+    /// <summary>Guards the count and the size of the tables.</summary>
     private readonly Lock _gate = new();
 
     private readonly bool _hasFixedBlockBytes;
@@ -32,6 +32,7 @@ public sealed class StorageCache
     /// <summary>The temporary limit for data blocks.</summary>
     private long _shrunkBytes = long.MaxValue;
     private int _tables;
+    private long _tableBytes;
     private long _lastTable;
     private int _lastStore;
 
@@ -80,6 +81,16 @@ public sealed class StorageCache
 
     internal ClockCache Files { get; }
 
+    /// <summary>The file size of the tables of all stores that share this cache.</summary>
+    internal long TableBytes
+    {
+        get
+        {
+            lock (_gate)
+                return _tableBytes;
+        }
+    }
+
     internal bool HasDigests => Metadata.UsedByOptional > 0;
 
     /// <summary>
@@ -110,20 +121,22 @@ public sealed class StorageCache
     internal int NewStoreId() => Interlocked.Increment(ref _lastStore);
 
     /// <summary>Returns the new table's ID.</summary>
-    internal long AddTable()
+    internal long AddTable(long fileBytes)
     {
         lock (_gate)
         {
             _tables++;
+            _tableBytes += fileBytes;
             return ++_lastTable;
         }
     }
 
     /// <summary>Every user of the block cache holds a table, so without tables its memory can be freed.</summary>
-    internal void RemoveTable()
+    internal void RemoveTable(long fileBytes)
     {
         lock (_gate)
         {
+            _tableBytes -= fileBytes;
             if (--_tables == 0)
                 Blocks.Clear();
         }

@@ -20,12 +20,15 @@ internal sealed class TableCache(StorageCache shared)
 
     public int StoreId { get; } = shared.NewStoreId();
 
+    /// <summary>The data blocks that lookups and scans have read from files.</summary>
+    public long Misses => _misses.Count();
+
     public CacheStatistics Statistics => new()
     {
         UsedBytes = shared.Blocks.UsedBytesOf(StoreId),
         PinnedBytes = Interlocked.Read(ref _metadataBytes),
         Hits = _hits.Count(),
-        Misses = _misses.Count(),
+        Misses = Misses,
         MetadataLoads = Interlocked.Read(ref _metadataLoads),
         OpenFiles = Volatile.Read(ref _openFiles),
         FileOpens = Interlocked.Read(ref _fileOpens),
@@ -36,7 +39,7 @@ internal sealed class TableCache(StorageCache shared)
     {
         lock (_tables)
             _tables.Add(table);
-        return shared.AddTable();
+        return shared.AddTable(table.Info.FileBytes);
     }
 
     public void Remove(Table table)
@@ -50,7 +53,7 @@ internal sealed class TableCache(StorageCache shared)
         }
 
         directoryLock?.Dispose();
-        shared.RemoveTable();
+        shared.RemoveTable(table.Info.FileBytes);
     }
 
     /// <summary>Releases the directory lock of a closed store, while keeping its remaining snapshots readable.</summary>

@@ -24,7 +24,13 @@ namespace AkkaKv.Storage;
 /// the blocks that readers use.</para>
 /// </remarks>
 internal sealed class CompactionScheduler(
-    StoreDirectory directory, StorageOptions options, StoreHealth health, VersionSet versions, Flusher flusher, TimeProvider time)
+    StoreDirectory directory,
+    StorageOptions options,
+    StoreHealth health,
+    VersionSet versions,
+    Flusher flusher,
+    PageCachePolicy pageCache,
+    TimeProvider time)
 {
     /// <summary>Well above the write amplification of sharded compaction.</summary>
     private const int BytesPerCommittedByte = 16;
@@ -362,7 +368,7 @@ internal sealed class CompactionScheduler(
     }
 
     private Compactor NewCompactor(CompactionPick pick, StoreVersion levels, WorkPacer pacer, List<string> createdFiles) =>
-        new(directory.Files, directory.Location, directory.BlockSizer.Apply(options), pick, levels)
+        new(directory.Files, directory.Location, pageCache.Apply(directory.BlockSizer.Apply(options)), pick, levels)
         {
             NextOutput = versions.NextTable,
             CreatedFiles = createdFiles,

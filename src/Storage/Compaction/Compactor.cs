@@ -85,11 +85,12 @@ internal sealed class Compactor : IDisposable
             .OrderBy(table => table.Info.SmallestKey, KeyOrder.Instance)
             .ToList();
         InputBytes = alive.Sum(table => table.Info.FileBytes);
+        var access = _options.BypassesPageCache ? BlockAccess.Direct : BlockAccess.Once;
         return
         [
             .. _levels.Runs.Select(run => alive.FindAll(table => run.Find(table.Info) is not null))
                 .Where(tables => tables.Count > 0)
-                .Select(tables => new LevelIterator(tables, _levels.Drops, keepBlocks: false)),
+                .Select(tables => new LevelIterator(tables, _levels.Drops, access)),
         ];
     }
 

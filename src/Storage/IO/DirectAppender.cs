@@ -13,7 +13,7 @@ namespace AkkaKv.Storage;
 /// </remarks>
 internal sealed unsafe partial class DirectAppender : IDisposable
 {
-    private const int BlockBytes = 4 << 10;
+    private const int BlockBytes = DirectIO.BlockBytes;
 
     /// <summary>Larger appends are split. Only the pages of the buffer that have been used take memory.</summary>
     private const int BufferBytes = 4 << 20;
@@ -22,17 +22,7 @@ internal sealed unsafe partial class DirectAppender : IDisposable
     private const int SmallAppendBytes = 32 << 10;
 
     private const int ZeroFillBytes = 256 << 10;
-    private const int SetStatusFlags = 4;
     private const int SeekHole = 4;
-    private const int InvalidArgument = 22;
-
-    /// <summary>The value of <c>O_DIRECT</c>, or 0 if it is not used on this platform.</summary>
-    private static readonly int DirectFlag = (OperatingSystem.IsLinux(), RuntimeInformation.ProcessArchitecture) switch
-    {
-        (true, Architecture.X64) => 0x4000,
-        (true, Architecture.Arm64) => 0x10000,
-        _ => 0,
-    };
 
     private readonly SafeFileHandle _file;
     private readonly long _allocatedBytes;
@@ -53,8 +43,7 @@ internal sealed unsafe partial class DirectAppender : IDisposable
     }
 
     /// <summary>Switches an empty or recycled file to direct I/O, or returns null. The caller continues to own the file.</summary>
-    public static DirectAppender? TryCreate(SafeFileHandle file) =>
-        DirectFlag != 0 && FileControl(file, SetStatusFlags, DirectFlag) == 0 ? new DirectAppender(file) : null;
+    public static DirectAppender? TryCreate(SafeFileHandle file) => DirectIO.TryEnable(file) ? new DirectAppender(file) : null;
 
     /// <summary>
     /// Writes at the end of the previous append. Returns false if the file system rejects the alignment. The file then uses the page cache
@@ -63,24 +52,20 @@ internal sealed unsafe partial class DirectAppender : IDisposable
     public bool TryAppend(ReadOnlySpan<byte> bytes, long offset)
     {
         ObjectDisposedException.ThrowIf(_buffer == null, this);
-        try
+        while (!bytes.IsEmpty)
         {
-            while (!bytes.IsEmpty)
+            var count = Math.Min(bytes.Length, BufferBytes - (int)(offset % BlockBytes));
+            if (!TryWrite(bytes[..count], offset))
             {
-                var count = Math.Min(bytes.Length, BufferBytes - (int)(offset % BlockBytes));
-                Write(bytes[..count], offset);
-                bytes = bytes[count..];
-                offset += count;
+                DirectIO.Disable(_file);
+                return false;
             }
 
-            return true;
+            bytes = bytes[count..];
+            offset += count;
         }
-        catch (IOException error) when (error.HResult == InvalidArgument)
-        {
-            if (FileControl(_file, SetStatusFlags, 0) != 0)
-                throw;
-            return false;
-        }
+
+        return true;
     }
 
     public void Dispose()
@@ -89,7 +74,7 @@ internal sealed unsafe partial class DirectAppender : IDisposable
         _buffer = null;
     }
 
-    private void Write(ReadOnlySpan<byte> bytes, long offset)
+    private bool TryWrite(ReadOnlySpan<byte> bytes, long offset)
     {
         var buffer = new Span<byte>(_buffer, BufferBytes);
         var start = offset & -BlockBytes;
@@ -103,13 +88,13 @@ internal sealed unsafe partial class DirectAppender : IDisposable
         var blocks = buffer[..(int)(end - start)];
         bytes.CopyTo(blocks[(used - bytes.Length)..]);
         blocks[used..].Clear();
-        RandomAccess.Write(_file, blocks, start);
+        if (!DirectIO.TryWrite(_file, blocks, start))
+            return false;
+
         _writtenBytes = Math.Max(_writtenBytes, end);
         buffer[(used & -BlockBytes)..used].CopyTo(buffer);
+        return true;
     }
-
-    [LibraryImport("libc", EntryPoint = "fcntl", SetLastError = true)]
-    private static partial int FileControl(SafeFileHandle file, int command, nint argument);
 
     [LibraryImport("libc", EntryPoint = "lseek", SetLastError = true)]
     private static partial long Seek(SafeFileHandle file, long offset, int origin);

@@ -8,4 +8,10 @@ internal interface IDirectWrites
     /// the first append. An append may then overwrite the space after it with zeros, and is still durable only after a sync.
     /// </summary>
     void BypassCache();
+
+    /// <summary>
+    /// Appends whole blocks from an <see cref="AlignedBuffer"/> with direct I/O, to a file that has only whole blocks so far. They are
+    /// durable only after a sync. Returns false if this is not supported; the caller must then append the same bytes in the usual way.
+    /// </summary>
+    bool TryAppendDirect(ReadOnlySpan<byte> blocks);
 }

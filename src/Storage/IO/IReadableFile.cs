@@ -11,6 +11,7 @@ public interface IReadableFile : IDisposable
 
     /// <summary>
     /// Like <see cref="Read"/>, for data that will not be needed again. Where possible, the OS does not cache what it reads from the disk.
+    /// If the offset, the length and the buffer's address are multiples of 4 KiB, the read may also ignore what the OS has cached.
     /// </summary>
     int ReadOnce(long offset, Span<byte> buffer) => Read(offset, buffer);
 

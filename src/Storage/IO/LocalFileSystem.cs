@@ -150,6 +150,22 @@ public sealed class LocalFileSystem : IFileSystem
             Length += bytes.Length;
         }
 
+        public bool TryAppendDirect(ReadOnlySpan<byte> blocks)
+        {
+            Debug.Assert(_direct is null);
+            if (!DirectIO.TryEnable(handle))
+                return false;
+
+            var isWritten = DirectIO.TryWrite(handle, blocks, Length);
+            DirectIO.Disable(handle);
+            if (!isWritten)
+                return false;
+
+            Length += blocks.Length;
+            _writeback.Skip(Length);
+            return true;
+        }
+
         public bool Allocate(long bytes)
         {
             var before = RandomAccess.GetLength(handle);
@@ -199,7 +215,9 @@ public sealed class LocalFileSystem : IFileSystem
 
         public int ReadOnce(long offset, Span<byte> buffer)
         {
-            var read = Math.Max(0, PosixRead.WithoutCaching(handle, offset, buffer));
+            var read = DirectIO.Read(handle, offset, buffer);
+            if (read == 0)
+                read = Math.Max(0, PosixRead.WithoutCaching(handle, offset, buffer));
             return read + Read(offset + read, buffer[read..]);
         }
 

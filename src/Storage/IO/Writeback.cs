@@ -33,6 +33,9 @@ internal sealed partial class Writeback(SafeFileHandle file, string path)
         }
     }
 
+    /// <summary>Records that the file has reached the disk up to this length.</summary>
+    public void Skip(long length) => _startedBytes = length;
+
     /// <summary>Call before a sync. The kernel reports a failed write only once, so the sync itself could succeed.</summary>
     public void ThrowIfFailed()
     {

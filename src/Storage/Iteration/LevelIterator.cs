@@ -3,8 +3,8 @@ using System.Diagnostics;
 namespace AkkaKv.Storage;
 
 /// <summary>Concatenates sorted, non-overlapping tables, so that a merging iterator treats a whole level as one source.</summary>
-internal sealed class LevelIterator(IReadOnlyList<Table> tables, RangeDrops drops, bool keepBlocks = true, bool skipCorrupt = false)
-    : RowIterator
+internal sealed class LevelIterator(
+    IReadOnlyList<Table> tables, RangeDrops drops, BlockAccess access = BlockAccess.Cached, bool skipCorrupt = false) : RowIterator
 {
     private int _table = -1;
     private RowIterator? _rows;
@@ -64,7 +64,7 @@ internal sealed class LevelIterator(IReadOnlyList<Table> tables, RangeDrops drop
 
     private void Enter(ReadOnlySpan<byte> key)
     {
-        _rows = _table < tables.Count ? tables[_table].Iterate(drops, keepBlocks, skipCorrupt) : null;
+        _rows = _table < tables.Count ? tables[_table].Iterate(drops, access, skipCorrupt) : null;
         _rows?.Seek(key);
     }
 
@@ -79,7 +79,7 @@ internal sealed class LevelIterator(IReadOnlyList<Table> tables, RangeDrops drop
 
     private void EnterBackward(ReadOnlySpan<byte> key)
     {
-        _rows = _table >= 0 ? tables[_table].Iterate(drops, keepBlocks, skipCorrupt) : null;
+        _rows = _table >= 0 ? tables[_table].Iterate(drops, access, skipCorrupt) : null;
         _rows?.SeekBefore(key);
     }
 }

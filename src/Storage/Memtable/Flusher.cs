@@ -18,7 +18,8 @@ namespace AkkaKv.Storage;
 /// <para><b>A dedicated thread.</b> A flush queued behind a multi-gigabyte compaction would stall every writer.</para>
 /// <para><b>No flush on close.</b> The rows are durable in their logs, and recovery replays them.</para>
 /// </remarks>
-internal sealed class Flusher(StoreDirectory directory, StorageOptions options, StoreHealth health, VersionSet versions, LogRecycler logs)
+internal sealed class Flusher(
+    StoreDirectory directory, StorageOptions options, StoreHealth health, VersionSet versions, LogRecycler logs, PageCachePolicy pageCache)
 {
     /// <summary>A paced flush ends by the time that the next memtable is a quarter full.</summary>
     private const int BytesPerCommittedByte = 4;
@@ -187,8 +188,9 @@ internal sealed class Flusher(StoreDirectory directory, StorageOptions options, 
     {
         var (number, drops) = versions.NextTable();
         var pacer = new WorkPacer(BytesPerCommittedByte, () => versions.CommittedBytes, TimeProvider.System);
+        var tableOptions = pageCache.ForFlush();
         var info = WriteTable(
-            directory.Files, directory.Location, number, memtable, drops, options, progress: bytes => pacer.Rest(bytes, IsUrgent));
+            directory.Files, directory.Location, number, memtable, drops, tableOptions, progress: bytes => pacer.Rest(bytes, IsUrgent));
         Debug.Assert(info is null || info.LargestSequence <= memtable.LastSequence);
         directory.SyncNames();
         var table = info is null ? null : directory.OpenTable(info);

@@ -7,6 +7,7 @@ namespace AkkaKv.Storage;
 internal struct BlockBuffer
 {
     private PooledArray _stored;
+    private AlignedBuffer? _storedAligned;
     private PooledArray _content;
     private ArraySegment<byte> _range;
     private long _rangeOffset;
@@ -29,6 +30,25 @@ internal struct BlockBuffer
         var target = _stored.Reserve(bytes);
         var read = isReadOnce ? file.ReadOnce(offset, target) : file.Read(offset, target);
         (_range, _rangeOffset) = (target[..read], offset);
+    }
+
+    /// <summary>Like <see cref="Fill"/>, but reads whole aligned blocks, which allows the file to use direct I/O.</summary>
+    public void FillAligned(IReadableFile file, long offset, int bytes)
+    {
+        _range = default;
+        var start = offset & -DirectIO.BlockBytes;
+        var end = (offset + bytes + DirectIO.BlockBytes - 1) & -DirectIO.BlockBytes;
+        var length = (int)(end - start);
+        if (_storedAligned is null || _storedAligned.Bytes.Count < length)
+        {
+            var larger = AlignedBuffer.Rent(length);
+            _storedAligned?.Return();
+            _storedAligned = larger;
+        }
+
+        var target = _storedAligned.Bytes[..length];
+        _range = target[..file.ReadOnce(start, target)];
+        _rangeOffset = start;
     }
 
     /// <summary>Reads a range of the file if that does not require waiting for the disk.</summary>
@@ -65,6 +85,8 @@ internal struct BlockBuffer
     {
         _range = default;
         _stored.Return();
+        _storedAligned?.Return();
+        _storedAligned = null;
         _content.Return();
     }
 

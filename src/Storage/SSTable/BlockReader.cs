@@ -9,10 +9,13 @@ namespace AkkaKv.Storage;
 /// </remarks>
 /// <param name="table">The table.</param>
 /// <param name="drops">Blocks that these hide completely are never read.</param>
-/// <param name="keepBlocks">False to bypass the block cache, add nothing to the page cache, and read ahead from the start.</param>
-internal sealed class BlockReader(Table table, RangeDrops? drops, bool keepBlocks)
+/// <param name="access">Which caches to use.</param>
+internal sealed class BlockReader(Table table, RangeDrops? drops, BlockAccess access)
 {
     public const int ReadAheadLimitBytes = 128 << 10;
+
+    /// <summary>Larger, because the OS does not read ahead of direct I/O.</summary>
+    public const int DirectReadBytes = 512 << 10;
 
     /// <summary>The number of blocks after a seek that may enter the cache.</summary>
     public const int CachedBlockLimit = 4;
@@ -30,7 +33,9 @@ internal sealed class BlockReader(Table table, RangeDrops? drops, bool keepBlock
     /// <summary>The number of blocks in the table. Valid after the first seek.</summary>
     public int Count { get; private set; }
 
-    private bool IsShortScan => keepBlocks && _blocksSinceSeek <= CachedBlockLimit;
+    private bool KeepsBlocks => access == BlockAccess.Cached;
+
+    private bool IsShortScan => KeepsBlocks && _blocksSinceSeek <= CachedBlockLimit;
 
     /// <summary>Starts a new sequence, and returns the only block that can contain the key.</summary>
     /// <exception cref="CorruptionException">The whole table is unreadable.</exception>
@@ -57,7 +62,7 @@ internal sealed class BlockReader(Table table, RangeDrops? drops, bool keepBlock
         if (IsDropped(index, block))
             return false;
 
-        if (keepBlocks && table.Cache.Shared.Blocks.TryFind(table.KeyOf(block), out var cached))
+        if (KeepsBlocks && table.Cache.Shared.Blocks.TryFind(table.KeyOf(block), out var cached))
         {
             using (cached)
                 content = _buffer.Copy(table.Parts.Path, index[block].Offset, cached.Content);
@@ -69,7 +74,7 @@ internal sealed class BlockReader(Table table, RangeDrops? drops, bool keepBlock
         Fill(index, block, forward);
         content = _buffer.Decode(table.Parts.Path, index[block]);
         StorageMeter.EndRead(started);
-        if (keepBlocks)
+        if (KeepsBlocks)
             table.Cache.CountMiss();
         if (IsShortScan)
             table.Cache.Shared.Blocks.Offer(table.KeyOf(block), content.Span);
@@ -87,7 +92,7 @@ internal sealed class BlockReader(Table table, RangeDrops? drops, bool keepBlock
     private void Fill(TableIndex index, int block, bool forward)
     {
         var bytes = index[block].TotalBytes;
-        var limit = IsShortScan ? 0 : keepBlocks ? Math.Min(_blocksSinceSeek * bytes, ReadAheadLimitBytes) : ReadAheadLimitBytes;
+        var limit = ReadLimitFor(bytes);
         var step = forward ? 1 : -1;
         var furthest = block;
         for (var next = block + step; next >= 0 && next < Count; next += step)
@@ -100,10 +105,23 @@ internal sealed class BlockReader(Table table, RangeDrops? drops, bool keepBlock
         _buffered.Clear();
         _firstBuffered = Math.Min(block, furthest);
         using (var file = table.Parts.UseFile())
-            _buffer.Fill(file.File, index[_firstBuffered].Offset, bytes, isReadOnce: !keepBlocks);
+        {
+            if (access == BlockAccess.Direct)
+                _buffer.FillAligned(file.File, index[_firstBuffered].Offset, bytes);
+            else
+                _buffer.Fill(file.File, index[_firstBuffered].Offset, bytes, isReadOnce: !KeepsBlocks);
+        }
+
         for (var next = _firstBuffered; next <= Math.Max(block, furthest); next++)
             _buffered.Add(index[next]);
     }
+
+    private long ReadLimitFor(int blockBytes) => access switch
+    {
+        BlockAccess.Direct => DirectReadBytes,
+        BlockAccess.Once => ReadAheadLimitBytes,
+        _ => IsShortScan ? 0 : Math.Min(_blocksSinceSeek * blockBytes, ReadAheadLimitBytes),
+    };
 
     private bool IsDropped(TableIndex index, int block)
     {

@@ -197,10 +197,10 @@ internal sealed class Table : RefCounted
     }
 
     /// <param name="drops">Fully hidden blocks are skipped unread, because they may have been dropped for being corrupt.</param>
-    /// <param name="keepBlocks">Whether to use the block cache. False for compactions, which read everything once.</param>
+    /// <param name="access">Which caches to use.</param>
     /// <param name="skipCorrupt">Whether to skip corrupt blocks instead of throwing.</param>
-    public RowIterator Iterate(RangeDrops? drops = null, bool keepBlocks = true, bool skipCorrupt = false) =>
-        new TableIterator(this, drops, keepBlocks, skipCorrupt);
+    public RowIterator Iterate(RangeDrops? drops = null, BlockAccess access = BlockAccess.Cached, bool skipCorrupt = false) =>
+        new TableIterator(this, drops, access, skipCorrupt);
 
     /// <summary>
     /// Estimates the file bytes that hold [from, until), with block granularity if the index is cached. Performs no disk I/O.

@@ -1,9 +1,9 @@
 namespace AkkaKv.Storage;
 
 /// <summary>Iterates over a table's rows, reading blocks as it reaches them. See <see cref="Table.Iterate"/>.</summary>
-internal sealed class TableIterator(Table table, RangeDrops? drops, bool keepBlocks, bool skipCorrupt) : RowIterator
+internal sealed class TableIterator(Table table, RangeDrops? drops, BlockAccess access, bool skipCorrupt) : RowIterator
 {
-    private readonly BlockReader _blocks = new(table, drops, keepBlocks);
+    private readonly BlockReader _blocks = new(table, drops, access);
     private readonly BlockCursor _cursor = new();
     private int _block;
     private bool _isExhausted = true;

@@ -1,71 +1,83 @@
-using System.Buffers;
-
 namespace AkkaKv.Storage;
 
 /// <summary>Buffers the bytes of a new table, and appends them to its file in aligned pieces. Owns the file. Not thread-safe.</summary>
 /// <remarks>
-/// Linux can cache an aligned piece as one unit (a large folio), which is cheaper to allocate, write back and free than many small ones.
+/// Direct I/O requires the alignment. Otherwise, Linux can cache an aligned piece as one unit (a large folio), which is cheaper to
+/// allocate, write back and free than many small ones.
 /// </remarks>
-internal sealed class TableOutput(IWritableFile file) : IDisposable
+/// <param name="file">An empty file.</param>
+/// <param name="bypassesCache">Whether to use direct I/O until <see cref="BeginMetadata"/>, if the file supports it.</param>
+internal sealed class TableOutput(IWritableFile file, bool bypassesCache) : IDisposable
 {
-    public const int PieceBytes = 256 << 10;
+    public const int PieceBytes = 512 << 10;
 
-    /// <summary>Has room for a block that starts at the end of a piece. It grows for a larger block.</summary>
-    private const int BufferBytes = 2 * PieceBytes;
+    /// <summary>Null while appends use the page cache.</summary>
+    private IDirectWrites? _direct = bypassesCache ? file as IDirectWrites : null;
 
-    /// <summary>One compaction can write hundreds of tables. The shared pool would keep dozens of buffers outside of any budget.</summary>
-    private static readonly ArrayPool<byte> Buffers = ArrayPool<byte>.Create(BufferBytes, maxArraysPerBucket: 4);
-
-    private byte[] _buffer = [];
+    private AlignedBuffer? _buffer;
     private int _buffered;
 
     /// <summary>The bytes so far, including those in the buffer.</summary>
     public long Length => file.Length + _buffered;
 
+    private Span<byte> Buffer => _buffer is null ? default : _buffer.Bytes.AsSpan();
+
     /// <summary>Returns space at the end of the table. Call <see cref="Advance"/> after writing to it.</summary>
     public Span<byte> Reserve(int bytes)
     {
-        if (_buffered >= PieceBytes)
-            Append(_buffered - (_buffered % PieceBytes));
-        if (_buffer.Length - _buffered < bytes)
+        AppendMultipleOf(PieceBytes);
+        if (Buffer.Length - _buffered < bytes)
             Grow(bytes);
-        return _buffer.AsSpan(_buffered, bytes);
+        return Buffer.Slice(_buffered, bytes);
     }
 
     public void Advance(int bytes) => _buffered += bytes;
 
+    /// <summary>Sends the following bytes through the page cache, because they are read back as soon as the table is complete.</summary>
+    public void BeginMetadata()
+    {
+        if (_direct is not null)
+            AppendMultipleOf(DirectIO.BlockBytes);
+        _direct = null;
+    }
+
     /// <summary>Writes the rest of the buffer, and makes the content of the file durable.</summary>
     public void Finish()
     {
-        Append(_buffered);
+        BeginMetadata();
+        AppendMultipleOf(1);
         file.Sync();
     }
 
     public void Dispose()
     {
-        ReplaceBuffer([]);
+        _buffer?.Return();
+        _buffer = null;
         file.Dispose();
     }
 
-    private void Append(int bytes)
+    private void AppendMultipleOf(int unitBytes)
     {
-        file.Append(_buffer.AsSpan(0, bytes));
+        if (_buffered < unitBytes)
+            return;
+
+        var bytes = _buffered - (_buffered % unitBytes);
+        if (_direct?.TryAppendDirect(Buffer[..bytes]) != true)
+        {
+            _direct = null;
+            file.Append(Buffer[..bytes]);
+        }
+
         _buffered -= bytes;
-        _buffer.AsSpan(bytes, _buffered).CopyTo(_buffer);
+        Buffer.Slice(bytes, _buffered).CopyTo(Buffer);
     }
 
+    /// <summary>Makes room for a block of this size at the end of a piece.</summary>
     private void Grow(int blockBytes)
     {
-        var larger = blockBytes <= PieceBytes ? Buffers.Rent(BufferBytes) : GC.AllocateUninitializedArray<byte>(PieceBytes + blockBytes);
-        _buffer.AsSpan(0, _buffered).CopyTo(larger);
-        ReplaceBuffer(larger);
-    }
-
-    private void ReplaceBuffer(byte[] next)
-    {
-        var previous = _buffer;
-        _buffer = next;
-        if (previous.Length == BufferBytes)
-            Buffers.Return(previous);
+        var larger = AlignedBuffer.Rent(PieceBytes + Math.Max(blockBytes, 2 * (Buffer.Length - PieceBytes)));
+        Buffer[.._buffered].CopyTo(larger.Bytes);
+        _buffer?.Return();
+        _buffer = larger;
     }
 }

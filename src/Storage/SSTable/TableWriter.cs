@@ -37,7 +37,8 @@ internal sealed class TableWriter : IDisposable
     /// <param name="options">Block, filter and compression options.</param>
     public TableWriter(IFileSystem files, string directory, ulong number, ulong smallestSequence, StorageOptions options)
     {
-        _output = new TableOutput(files.Create(Path.Combine(directory, FileNames.Of(FileKind.Table, number))));
+        var file = files.Create(Path.Combine(directory, FileNames.Of(FileKind.Table, number)));
+        _output = new TableOutput(file, options.BypassesPageCache);
         _number = number;
         _smallestSequence = smallestSequence;
         _options = options;
@@ -93,6 +94,7 @@ internal sealed class TableWriter : IDisposable
         if (_block.Count > 0)
             FinishDataBlock();
 
+        _output.BeginMetadata();
         var footer = new TableFooter
         {
             Filter = _options.BloomBitsPerKey == 0
