@@ -13,7 +13,13 @@ public sealed class ClientOracleTests(ITestOutputHelper output)
     [Fact]
     public void Every_write_should_replace_only_what_its_writer_has_seen() => Seeds.Run(
         output, "oracle", 125, (seed, trace) => Simulation.RunContended(seed, trace, isModelled: seed % 4 == 0),
-        "value kept", "value replaced", "siblings", "not found", "write hedged", "coordinator lost", "refused: Overdue");
+        "value kept", "value replaced", "siblings", "not found", "write hedged", "coordinator lost", "refused: Overdue",
+        "write paced", "paced write rejected", "restarted peer avoided");
+
+    [Fact]
+    public void Oracle_should_find_a_rejected_write_that_runs_anyway() => Seeds.Find(
+        output, nameof(PlantedBug.ShedWriteRunsAnyway), (1, 200),
+        seed => Simulation.RunContended(seed, bug: PlantedBug.ShedWriteRunsAnyway, isModelled: false));
 
     [Theory]
     [InlineData(nameof(PlantedBug.RetryMarkIgnored), 258)]

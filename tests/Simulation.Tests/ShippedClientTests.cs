@@ -8,7 +8,7 @@ public sealed class ShippedClientTests(ITestOutputHelper output)
 {
     [Fact]
     public void Hedges_and_retries_should_lose_no_write() => Seeds.Run(
-        output, "client", 40, Simulation.RunShippedClient, "client hedged a read", "client resent a write", "value kept");
+        output, "client", 40, Simulation.RunShippedClient, "client hedged a read", "client resent a write", "value kept", "write paced");
 
     [Theory]
     [InlineData(3)]

@@ -144,16 +144,16 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         _path.Coordinators = [.. loops.Select(StartCoordinator)];
         _path.Watches = StartOnLoop(0, WatchActor.Props(_parts, _path, firstRouter, changeLog), "watches");
         _path.Routers = new Routers([firstRouter, .. loops.Skip(1).Select(StartRouter)], _disk.Stores.Length);
-        var replicaClientActor = Context.ActorOf(ReplicaClientActor.Props(_node, _peers, traffic, _path), "questions");
+        var replicaClientActor = Context.ActorOf(ReplicaClientActor.Props(_node, traffic, _path), "questions");
         var replicas = new ReplicaClient(replicaClientActor, _node, _disk.Stores.Length, RequestTimeout);
         _parts.Replicas.Attach(replicas);
         return replicas;
 
         IActorRef StartCoordinator(int loop) =>
-            StartOnLoop(loop, CoordinatorActor.Props(loop, _node, _disk, _peers, traffic, _path), $"coordinator-{loop + 1}");
+            StartOnLoop(loop, CoordinatorActor.Props(loop, _node, traffic, _path), $"coordinator-{loop + 1}");
 
         IActorRef StartRouter(int loop) =>
-            StartOnLoop(loop, RequestRouterActor.Props(_node, _disk, _peers, traffic, _life, _path, loop), $"router-{loop}");
+            StartOnLoop(loop, RequestRouterActor.Props(_node, _peers, traffic, _path, loop), $"router-{loop}");
     }
 
     /// <summary>Starts hinted handoff, anti-entropy and purges.</summary>

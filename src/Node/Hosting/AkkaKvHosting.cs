@@ -221,11 +221,11 @@ public static class AkkaKvHosting
             Transactions = node.Transactions,
             Lag = node.Peers.Lag,
         };
+        path.Pipelines = [.. LoopHost.PipelinesOf(node, path)];
         node.Transactions.Report = failure => system.Log.Log(Akka.Event.LogLevel.ErrorLevel, failure, "A transaction failed unexpectedly");
         node.Transactions.StartSweeping();
         var router = system.ActorOf(
-            RequestRouterActor.Props(node.Context, node.Disk, node.Peers, node.Traffic, node.Lifecycle, path)
-                .WithMailbox(TracingMailbox.Id),
+            RequestRouterActor.Props(node.Context, node.Peers, node.Traffic, path).WithMailbox(TracingMailbox.Id),
             "kv");
         var supervisor = system.ActorOf(NodeSupervisorActor.Props(node, path, router), "akkakv");
         // The supervisor responds only after it has created the actors that the router sends requests to.

@@ -17,6 +17,7 @@ internal sealed class LoneNode : IDisposable
             """ + "\n" + hocon);
         Parts = NodeParts.Open(settings, files ?? new FaultInjectionFileSystem(), Time);
         Parts.Lifecycle.PublicPort = 4053;
+        Path.Pipelines = [.. LoopHost.PipelinesOf(Parts, Path)];
         Document = Rings.Of(Parts.Context.Self, Second, Third);
         if (hasRing) Parts.Lifecycle.Use(Ring);
     }
@@ -47,7 +48,7 @@ internal sealed class LoneNode : IDisposable
     }
 
     /// <summary>The node's router, which sends requests along <see cref="Path"/>.</summary>
-    public Props Router() => RequestRouterActor.Props(Parts.Context, Parts.Disk, Parts.Peers, Parts.Traffic, Parts.Lifecycle, Path);
+    public Props Router() => RequestRouterActor.Props(Parts.Context, Parts.Peers, Parts.Traffic, Path);
 
     public void Reaches(params ReplicaId[] replicas)
     {

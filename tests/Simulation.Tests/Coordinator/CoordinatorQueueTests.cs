@@ -17,10 +17,9 @@ public sealed class CoordinatorQueueTests : ICoordinatorPort
     public CoordinatorQueueTests()
     {
         var time = new NodeClock(new EventQueue());
-        var environment = new CoordinatorEnvironment(_cluster["A"].Id, _ => true, _ => false, time, 1 << 20, RequestLimit: 1_000, 50);
-        _coordinator = new Coordinator(environment, this) { Ring = _cluster.Simulation.Ring };
-        var admission = new Admission(1_000, TimeSpan.FromSeconds(1), time);
-        _queue = new CoordinatorQueue(_coordinator, this, admission, _ => RowBytes, new SpareRate(() => TimeSpan.Zero), largeReadBytes: 1 << 30);
+        var host = new ScriptedHost(_cluster["A"].Id, time) { Ring = _cluster.Simulation.Ring, RowBytes = RowBytes };
+        _queue = host.Pipeline.CreateCoordinator(this);
+        _coordinator = _queue.Coordinator;
     }
 
     [Theory]
@@ -52,7 +51,7 @@ public sealed class CoordinatorQueueTests : ICoordinatorPort
         Assert.Equal(First, _coordinator.Count);
 
         var found = new Found([.. Enumerable.Repeat(new VersionedValue(default, "", false, ""), siblings)], default, "", "", false);
-        for (var ticket = 1UL; ticket <= First; ticket++) _queue.OnAnswered(ticket, get, found);
+        for (var ticket = 1UL; ticket <= First; ticket++) _queue.Reply(ticket, found);
         _queue.Advance();
 
         Assert.Equal(isPaced ? First + 1 : 2 * First, _coordinator.Count);

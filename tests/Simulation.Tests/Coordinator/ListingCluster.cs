@@ -33,11 +33,13 @@ internal sealed class ListingCluster : ICoordinatorPort
             ContextKey = [.. new byte[32]],
         };
         foreach (var member in ring.Members) _records.Add(member.ReplicaId, new SortedList<string, byte[]>(StringComparer.Ordinal));
-        var environment = new CoordinatorEnvironment(Replica(1), _ => true, _ => false, new NodeClock(_events), 1 << 20, RequestLimit: 10, HedgeAfterMilliseconds: 20)
+        var host = new ScriptedHost(Replica(1), new NodeClock(_events))
         {
-            HasKeyIndex = node => !OlderRelease.Contains(node),
+            Settings = ScriptedHost.ProductionDelays with { RequestLimit = 10, HedgeAfterMilliseconds = 20 },
+            Ring = new Ring(ring),
+            OlderRelease = OlderRelease,
         };
-        Coordinator = new Coordinator(environment, this) { Ring = new Ring(ring) };
+        Coordinator = host.CreateCoordinator(this);
     }
 
     public Coordinator Coordinator { get; }

@@ -15,8 +15,8 @@ public sealed class LostRequestsTests : ICoordinatorPort
     public LostRequestsTests()
     {
         var time = new NodeClock(new EventQueue());
-        var environment = new CoordinatorEnvironment(_cluster["A"].Id, _ => true, _ => false, time, 1 << 20, RequestLimit: 10_000, 50);
-        _coordinator = new Coordinator(environment, this) { Ring = _cluster.Simulation.Ring };
+        var settings = ScriptedHost.ProductionDelays with { RequestLimit = 10_000 };
+        _coordinator = new ScriptedHost(_cluster["A"].Id, time) { Settings = settings, Ring = _cluster.Simulation.Ring }.CreateCoordinator(this);
         _key = _cluster.KeyOf("A", "B", "C");
         _cluster.Send<Written>("A", _cluster.Put(_key, "value", w: 3));
         _assigned = new DotAssigned(_cluster["A"].Disk.RowOf(_key)!.Value);

@@ -19,7 +19,7 @@ public sealed class RequestRouterTests : IRequestRouterPort<int>
     private readonly List<ulong> _withdrawn = [];
     private readonly HashSet<ReplicaId> _lost = [];
     private readonly HashSet<ReplicaId> _hung = [];
-    private readonly HashSet<ReplicaId> _starting = [];
+    private readonly ScriptedHost _host;
     private readonly RingDocument _ring;
     private readonly RequestRouter<int> _router;
     private readonly string _key;
@@ -31,17 +31,13 @@ public sealed class RequestRouterTests : IRequestRouterPort<int>
         _key = cluster.KeyOf("A", "B", "C");
         _ring = cluster.Simulation.Ring.Document;
         var time = new NodeClock(_events);
-        _router = new RequestRouter<int>(
-            new RequestRouterEnvironment(
-                cluster["D"].Id, IsReachable, IsReachable, _ => false, () => null, time, 1 << 20, TimeSpan.FromSeconds(1),
-                new Admission(10, TimeSpan.FromSeconds(1), time))
-            {
-                IsStarting = (peer, _, _) => _starting.Contains(peer),
-            },
-            this)
+        _host = new ScriptedHost(cluster["D"].Id, time)
         {
+            Settings = ScriptedHost.ProductionDelays with { RequestLimit = 10 },
             Ring = cluster.Simulation.Ring,
+            Reaches = IsReachable,
         };
+        _router = _host.Pipeline.CreateRouter(this, isWarm: () => true);
     }
 
     bool IRequestRouterPort<int>.TrySend(RoutedRequest<int> request)
@@ -60,7 +56,7 @@ public sealed class RequestRouterTests : IRequestRouterPort<int>
     [Fact]
     public void Write_should_avoid_an_owner_that_has_just_restarted()
     {
-        _starting.Add(A);
+        _host.Restart(A);
 
         Put();
 
@@ -70,7 +66,7 @@ public sealed class RequestRouterTests : IRequestRouterPort<int>
     [Fact]
     public void Write_should_go_to_its_first_owner_if_all_have_just_restarted()
     {
-        _starting.UnionWith([A, B, C]);
+        _host.Restart(A, B, C);
 
         Put();
 

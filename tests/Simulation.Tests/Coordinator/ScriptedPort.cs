@@ -12,13 +12,14 @@ internal sealed class ScriptedPort : ICoordinatorPort
     public List<(ReplicaId Replica, ulong Number, ReplicaRequest Request)> Asks { get; } = [];
 
     /// <summary>A coordinator that considers every node reachable.</summary>
-    public Coordinator Coordinator(ReplicaId self, Ring? ring) => new(
-        new CoordinatorEnvironment(
-            self, _ => true, _ => false, new NodeClock(_events), ValueBytesLimit: 1 << 20, RequestLimit: 10, HedgeAfterMilliseconds: 20),
-        this)
+    public Coordinator Coordinator(ReplicaId self, Ring? ring) => Host(self, ring).CreateCoordinator(this);
+
+    /// <summary>A node with this port's clock.</summary>
+    public ScriptedHost Host(ReplicaId self, Ring? ring)
     {
-        Ring = ring,
-    };
+        var settings = ScriptedHost.ProductionDelays with { RequestLimit = 10, HedgeAfterMilliseconds = 20 };
+        return new ScriptedHost(self, new NodeClock(_events)) { Settings = settings, Ring = ring };
+    }
 
     public void Send(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch) => Asks.Add((replica, number, request));
 

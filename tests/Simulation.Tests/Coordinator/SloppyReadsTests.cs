@@ -14,12 +14,12 @@ public sealed class SloppyReadsTests
 
     /// <summary>Null for a node that does not respond. Nodes without an entry have no record.</summary>
     private readonly Dictionary<string, ReplicaReply?> _responses = new() { ["B"] = Unreachable, ["C"] = Unreachable };
-    private bool _isUpgraded = true;
+    private readonly ScriptedHost _host;
 
     public SloppyReadsTests()
     {
-        var environment = _port.Coordinator(_cluster["A"].Id, ring: null).Environment with { AllNodesSupport = _ => _isUpgraded };
-        _coordinator = new Coordinator(environment, _port) { Ring = _cluster.Simulation.Ring };
+        _host = _port.Host(_cluster["A"].Id, _cluster.Simulation.Ring);
+        _coordinator = _host.CreateCoordinator(_port);
         _coordinator.Start(1, new Get(_cluster.KeyOf("A", "B", "C")) { WantsReplicas = true }, deadline: 5_000);
     }
 
@@ -41,7 +41,7 @@ public sealed class SloppyReadsTests
     [Fact]
     public void Absence_should_not_be_reported_while_a_member_cannot_mark_it_as_sloppy()
     {
-        _isUpgraded = false;
+        _host.IsUpgraded = false;
 
         Assert.IsType<NotEnoughReplicas>(Deliver());
     }

@@ -27,9 +27,7 @@ public sealed class StartingOwnersTests : ICoordinatorPort
         _cluster.Send<Written>("A", _cluster.Put(_key, "value", w: 3));
         _assigned = new DotAssigned(_cluster["A"].Disk.RowOf(_key)!.Value);
 
-        var environment = new CoordinatorEnvironment(
-            _cluster["A"].Id, IsReachable, _ => false, new NodeClock(_events), 1 << 20, RequestLimit: 100, HedgeAfterMilliseconds: 50);
-        _coordinator = new Coordinator(environment, this) { Ring = ring };
+        _coordinator = new ScriptedHost(_cluster["A"].Id, new NodeClock(_events)) { Reaches = IsReachable, Ring = ring }.CreateCoordinator(this);
     }
 
     [Theory]

@@ -11,7 +11,8 @@ internal sealed record Receipt(ReadOnlyMemory<byte> Context, string ETag, string
 /// replicas' records: only what clients send, what they receive, and when. It never opens a token.
 /// </summary>
 /// <remarks>
-/// <para>Every acknowledged value must be in its key's final read, unless some other write was entitled to replace it:</para>
+/// <para>No read returns a rejected value. Every acknowledged value must be in its key's final read, unless some other write was entitled
+/// to replace it:</para>
 /// <list type="bullet">
 /// <item>A write with a context, an ETag or a version may replace the values in the response that it took the token from.</item>
 /// <item>A write without a token may replace every write that began before it was acknowledged.</item>
@@ -39,6 +40,7 @@ internal sealed class ClientOracle(Simulation simulation, bool haveSteadyClocks)
         switch (reply)
         {
             case Found found:
+                CheckNoneWasRejected(call.Key, ValuesOf(found));
                 return new Receipt(found.Context, found.ETag, found.Version, ValuesOf(found));
             case NotFound none:
                 return new Receipt(none.Context, "", "", []);
@@ -63,6 +65,7 @@ internal sealed class ClientOracle(Simulation simulation, bool haveSteadyClocks)
     public void CheckFinalRead(string key, ClientReply reply)
     {
         var shown = reply is Found found ? ValuesOf(found) : [];
+        CheckNoneWasRejected(key, shown);
         var writes = _writes.Values.Where(write => write.Key == key && !write.IsRejected).ToList();
         foreach (var put in writes.Where(write => write is { Request: Put { TimeToLive: null }, AcknowledgedAt: < long.MaxValue }))
         {
@@ -76,6 +79,12 @@ internal sealed class ClientOracle(Simulation simulation, bool haveSteadyClocks)
 
     private static List<string> ValuesOf(Found found) =>
         [.. found.Versions.Where(version => !version.IsDeleted).Select(version => Encoding.UTF8.GetString(version.Value.Span))];
+
+    private void CheckNoneWasRejected(string key, List<string> values)
+    {
+        if (_writes.Values.FirstOrDefault(write => write.IsRejected && values.Contains(write.Write.Value!)) is { } rejected)
+            throw new SimulationFault($"{key} holds '{rejected.Write}', which was rejected.");
+    }
 
     private bool MayReplace(Operation write, Operation put) => write != put && (IsBlind(write)
         ? put.BeganAt < write.AcknowledgedAt

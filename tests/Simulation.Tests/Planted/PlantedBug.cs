@@ -140,6 +140,9 @@ internal enum PlantedBug
     /// <summary>A missing key has an empty context, so a write with it replaces everything.</summary>
     MissingKeyHasNoContext,
 
+    /// <summary>A write that has waited too long for its paced key is rejected, but then runs anyway.</summary>
+    ShedWriteRunsAnyway,
+
     /// <summary>A relay acknowledges a write for its targets when it passes it on. This and the next bugs are used by <see cref="RelayTests"/>.</summary>
     RelayAcknowledgesForTargets,
 

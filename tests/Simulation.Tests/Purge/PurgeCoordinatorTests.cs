@@ -16,16 +16,15 @@ public sealed class PurgeCoordinatorTests
     private readonly Ring _ring;
     private readonly Coordinator _coordinator;
     private readonly string _key;
-    private readonly List<ulong> _adopted = [];
-    private PurgeState _purge = PurgeState.None;
+    private readonly ScriptedHost _host;
 
     public PurgeCoordinatorTests()
     {
         var cluster = new ScriptedCluster();
         _key = cluster.KeyOf("A", "B", "C");
         _ring = cluster.Simulation.Ring;
-        var environment = _port.Coordinator(A, _ring).Environment with { PurgeOf = _ => _purge, AdoptPurge = (_, number) => _adopted.Add(number) };
-        _coordinator = new Coordinator(environment, _port) { Ring = _ring };
+        _host = _port.Host(A, _ring);
+        _coordinator = _host.CreateCoordinator(_port);
     }
 
     private ReadOnlyMemory<byte> KeyBytes => Encoding.UTF8.GetBytes(_key);
@@ -43,7 +42,7 @@ public sealed class PurgeCoordinatorTests
 
         // B has a higher purge number. There is nothing to reread until the write is durable locally.
         _coordinator.OnResponse(first, new ReplicaRefusal(RefusalReason.StalePurge, "") { PurgeNumber = 2 });
-        Assert.Equal([2UL], _adopted);
+        Assert.Equal([2UL], _host.AdoptedPurges);
         Assert.Empty(_port.Asks);
         _coordinator.OnResponse(dotRequest, new ReplicaStored());
         var (reread, read) = _port.Take<ReplicaRead>(A);
@@ -61,7 +60,7 @@ public sealed class PurgeCoordinatorTests
     [Fact]
     public void Delete_whose_read_was_before_a_purge_should_read_again()
     {
-        _purge = new PurgeState(3, 1, IsOpen: true);
+        _host.Purge = new PurgeState(3, 1, IsOpen: true);
         _coordinator.Start(1, new Delete(_key) { WriteId = new WriteId(Guid.Empty, 1) }, deadline: 1000);
         var (number, read) = _port.Take<ReplicaRead>(A);
         Assert.Equal(3UL, read.PurgeNumber);
@@ -100,7 +99,7 @@ public sealed class PurgeCoordinatorTests
         var tombstone = Record("", B, isTombstone: true);
         foreach (var isOpen in new[] { true, false })
         {
-            _purge = new PurgeState(3, 1, isOpen);
+            _host.Purge = new PurgeState(3, 1, isOpen);
             var ticket = isOpen ? 1UL : 2UL;
             _coordinator.Start(ticket, new Get(_key), deadline: 1000);
             _coordinator.OnResponse(_port.Take<ReplicaRead>(A).Number, Answer(null, purgeNumber: 3));
@@ -121,9 +120,9 @@ public sealed class PurgeCoordinatorTests
         var (repair, store) = _port.Take<ReplicaStore>(B);
         Assert.Equal(1UL, store.PurgeNumber);
         _coordinator.OnResponse(repair, new ReplicaRefusal(RefusalReason.StalePurge, "") { PurgeNumber = 2 });
-        Assert.Equal([2UL], _adopted);
+        Assert.Equal([2UL], _host.AdoptedPurges);
         _coordinator.OnResponse(repair, new ReplicaRefusal(RefusalReason.StalePurge, "") { PurgeNumber = 3 });
-        Assert.Equal([2UL], _adopted);
+        Assert.Equal([2UL], _host.AdoptedPurges);
     }
 
     private void AnswerAll(ulong purgeNumber)

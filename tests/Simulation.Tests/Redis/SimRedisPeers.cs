@@ -14,6 +14,8 @@ internal sealed class SimRedisPeers(SimNode node, Func<SimNode, SimRedisServer> 
 
     public ReplicaId Self => node.Id;
 
+    public PeerRanking Ranking { get; } = node.Pipeline.Ranking;
+
     public bool IsServing(ReplicaId peer) => node.IsReachable(peer);
 
     public async Task<ReplicaReply> ForwardAsync(ReplicaId peer, ForwardCommands request)

@@ -17,8 +17,7 @@ public sealed class RelaySenderTests
     {
         var node = _simulation.Nodes[0];
         _remote = [.. _simulation.Members.Where(member => member.DataCenter != node.DataCenter).Select(member => member.Id)];
-        _sender = new RelaySender(
-            new RelayEnvironment(node.Id, node.Time, () => node.Ring, _ => true, Patience), (to, work) => _sent.Add((to, work)));
+        _sender = node.Pipeline.CreateRelays((to, work) => _sent.Add((to, work)), Patience);
     }
 
     private IEnumerable<(ReplicaId, ulong)> SentDirectly =>

@@ -125,8 +125,9 @@ public sealed class ColdKeyTests
     public void Partition_should_be_prepared_only_once_all_members_are_upgraded(bool isUpgraded, int requests)
     {
         var port = new ScriptedPort();
-        var environment = First.Coordinator.Environment with { AllNodesSupport = _ => isUpgraded };
-        var coordinator = new Coordinator(environment, port) { Ring = First.Ring };
+        var host = port.Host(First.Id, First.Ring);
+        host.IsUpgraded = isUpgraded;
+        var coordinator = host.CreateCoordinator(port);
         coordinator.Registers.ImplicitPromises!.Preparer.Prepare(First.Ring.PartitionOf(Token), above: 1);
         Assert.Equal(requests, port.Asks.Count);
     }

@@ -119,7 +119,7 @@ internal sealed class ScriptedRegisters : IRegisterPort
     private RegisterCoordinator Begin(Ring ring)
     {
         var time = new NodeClock(_events);
-        var environment = new RegisterEnvironment(new ReplicaId(1), _owners.LastProcess++ << 56, time, new ClockMonitor(time), new Random(1));
+        var environment = new ScriptedHost(new ReplicaId(1), time).CreateRegisterEnvironment(_owners.LastProcess++ << 56);
         return new RegisterCoordinator(environment with { HedgeAfterMilliseconds = _hedgeAfterMilliseconds }, this, ring);
     }
 

@@ -31,8 +31,10 @@ internal class StrongNode(SimNode node, StrongDisks disks, StrongRun run) : IReg
                 // A released process always prepares. Its ID may sort just above one floor or just below the next.
                 var isReleased = IsReleased(seed);
                 var id = isReleased && process % 2 == 0 ? ulong.MaxValue - (ulong)process : (ulong)process;
-                _coordinator = Begin(new RegisterEnvironment(node.Id, id, node.Time, node.Clocks, new Random(seed))
+                _coordinator = Begin(new ScriptedHost(node.Id, node.Time).CreateRegisterEnvironment(id) with
                 {
+                    Clocks = node.Clocks,
+                    Random = new Random(seed),
                     ResendMilliseconds = Simulation.Chance.OneOf([10, 50, 400]),
                     HedgeAfterMilliseconds = seed % 2 == 0 ? 5 : null,
                     // The simulation's records are small. Planted bugs change whole records.

@@ -86,8 +86,17 @@ internal sealed record Faults
     /// </summary>
     public long HintLimitBytes { get; init; } = long.MaxValue;
 
+    /// <summary>If not 0, this many clients compete for each key, so that it gets many siblings.</summary>
+    public int CrowdSize { get; init; }
+
+    /// <summary>Rows count as this many times their size, so that coordinators pace them as they would pace large ones.</summary>
+    public int RowSizeFactor { get; init; } = 1;
+
     /// <summary>True if no faults are enabled. Ring changes do not count as faults.</summary>
     public bool AreNone => this with { RingChangeEveryMilliseconds = 0 } == None;
+
+    /// <summary>Adds enough contention for coordinators to pace writes.</summary>
+    public Faults WithCrowd(Chance chance) => this with { CrowdSize = chance.Between(12, 20), RowSizeFactor = chance.OneOf([20, 100, 300]) };
 
     public static Faults Draw(Chance chance)
     {

@@ -105,6 +105,9 @@ internal sealed class SimClient
     {
         var key = _simulation.NextKey();
         var receipt = Remembered(key);
+
+        // A crowd reads first, because its writes would otherwise replace each other.
+        if (receipt is null && _simulation.Faults.CrowdSize > 0) return new Call { Request = new Get(key) };
         var wrong = Chance.Of(0.01) ? WrongContext(key) : default;
         var basis = wrong.IsEmpty && Chance.Of(_isWeak ? 0.7 : _simulation.HasShortHistories ? 0.9 : 0.6) ? receipt : null;
         var context = basis?.Context ?? wrong;

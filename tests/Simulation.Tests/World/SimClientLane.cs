@@ -20,9 +20,8 @@ internal sealed class SimClientLane
     public SimClientLane(SimNode node, LaneHello hello, Action<IProtocolMessage> toClient)
     {
         (_node, _incarnation, _toClient) = (node, node.Incarnation, toClient);
-        var environment = SimRouterPort.EnvironmentOf(node);
-        _entry = new RequestEntry(environment);
-        _admission = environment.Admission;
+        _entry = node.Pipeline.CreateEntry();
+        _admission = node.Host.Admission;
         _inbox.Open(hello.Session);
         _outbox.Open(hello.Session);
         var self = new LaneHello(node.Ring.Document.ClusterId, node.Id, node.Name, hello.Session, node.Ring.Epoch, 1) { Features = [NodeFeature.Version040] };

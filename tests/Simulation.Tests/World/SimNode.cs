@@ -5,15 +5,14 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// One node: a persistent disk, and a restartable process with a real <see cref="RequestRouter{TClient}"/>, a real
-/// <see cref="Coordinator"/> and a <see cref="SimStorage"/>. It reports the messages between them to the <see cref="Checker"/>.
+/// One node: a persistent disk, and a restartable process with the real <see cref="RequestPipeline"/> and a
+/// <see cref="SimStorage"/>. It reports the messages between them to the <see cref="Checker"/>.
 /// </summary>
 internal sealed class SimNode : ICoordinatorPort
 {
     private const long SweepMicroseconds = 5_000;
-    private const long HedgeMilliseconds = 20;
 
-    private readonly Dictionary<ulong, (Attempt? Attempt, Action<ClientReply> Reply)> _tickets = [];
+    private readonly Dictionary<ulong, (Attempt? Attempt, IProtocolMessage Request, Action<ClientReply> Reply)> _tickets = [];
     private readonly Dictionary<ulong, ReplicaId> _open = [];
     private readonly Dictionary<SimNode, SimLane> _lanes = [];
     private readonly HashSet<ReplicaId> _unreachable = [];
@@ -47,7 +46,6 @@ internal sealed class SimNode : ICoordinatorPort
         Clocks = new ClockMonitor(Time);
         Space = new MemberSpace(id) { IsReachable = IsReachable };
         Replica = null!;
-        Coordinator = null!;
         Router = null!;
     }
 
@@ -84,7 +82,13 @@ internal sealed class SimNode : ICoordinatorPort
 
     public SimTransactions Transactions => _transactions ??= new SimTransactions(this);
 
-    public Coordinator Coordinator { get; private set; }
+    public SimRequestHost Host { get; private set; } = null!;
+
+    public RequestPipeline Pipeline { get; private set; } = null!;
+
+    public CoordinatorQueue Queue { get; private set; } = null!;
+
+    public Coordinator Coordinator => Queue.Coordinator;
 
     public RequestRouter<SimCaller> Router { get; private set; }
 
@@ -148,36 +152,13 @@ internal sealed class SimNode : ICoordinatorPort
         });
         foreach (var lost in _unreachable) _lostAt[lost] = Simulation.Events.Now;
         Lag.Use(Ring);
-        Coordinator = new Coordinator(
-            new CoordinatorEnvironment(Id, IsReachable, IsBehind, Time, 1 << 20, RequestLimit: 1000, HedgeMilliseconds)
-            {
-                Clocks = Simulation.Bug == PlantedBug.ClockIgnored ? new ClockMonitor(Time) : Clocks,
-                FallbackAfterMilliseconds = 50,
-                HintAfterMilliseconds = 300,
-                HasSloppyReads = Simulation.HasSloppyReads,
-                Overdue = Overdue,
-                QuietAfterMilliseconds = SimRouterPort.FailoverMilliseconds / 5,
-                PeerQuiet = OnPeerQuiet,
-                Space = Space,
-                MinimumDeltaBytes = 0,
-                IsBehind = replica => Replica.Hints.HoldsFor(replica),
-                RecoverIntent = (key, attempt) => Later(10, () => Transactions.Engine.Recovery.Begin(key, attempt)),
-                ReadThroughRouter = async (read, then) => then(await Transactions.SendAsync(read)),
-                PresentCollection = async (head, timeout, then) => then(await new CollectionAccess(Transactions.Engine).PresentAsync(head.Key, head.Row, timeout)),
-                HasKeyIndex = _ => true,
-                PurgeOf = token => Replica.Purges.Current.ValueOf(token),
-                AdoptPurge = (token, number) => Later(500, () => Replica.Purges.Adopt(token, number)),
-                // Unique to each process, and different in the high bits, as random IDs would be.
-                Process = ((Id.Value << 32) + (ulong)Incarnation + 1) * (Simulation.Faults.HasSimilarProposers ? 1 : 0x9E37_79B9_7F4A_7C15),
-                Random = new Random(((int)Id.Value * 1_000) + Incarnation),
-            },
-            this)
-        {
-            Ring = Simulation.Bug == PlantedBug.PolicyForgotten && Id.Value == 1 ? Simulation.RingWithoutPolicies : Ring,
-        };
+        Host = new SimRequestHost(this);
+        Pipeline = new RequestPipeline(SimRequestHost.Settings with { HasSloppyReads = Simulation.HasSloppyReads }, Host);
+        Queue = Pipeline.CreateCoordinator(this);
+        if (Simulation.Bug == PlantedBug.PolicyForgotten && Id.Value == 1) Queue.Ring = Simulation.RingWithoutPolicies;
         Router = SimRouterPort.RouterOf(this);
-        _writeRelays = new SimRelays(this, patienceMilliseconds: 25);
-        _hintRelays = new SimRelays(this, patienceMilliseconds: 250);
+        _writeRelays = new SimRelays(this, Pipeline.CreateRelays);
+        _hintRelays = new SimRelays(this, send => Pipeline.CreateRelays(send, patienceMilliseconds: 250));
         _handoff = new SimHandoff(this);
         IsUp = true;
         foreach (var other in Simulation.Nodes.Where(other => other != this && other.IsUp)) Greet(other);
@@ -193,7 +174,7 @@ internal sealed class SimNode : ICoordinatorPort
         if (Simulation.Trace.IsOn) Simulation.Trace.Add($"{this} goes by ring {ring.Epoch}");
         Disk.Ring = ring;
         // A read whose owners have changed restarts and discards earlier responses.
-        foreach (var (attempt, _) in _tickets.Values)
+        foreach (var (attempt, _, _) in _tickets.Values)
         {
             if (attempt is not { IsFinished: false }
                 || ring.PartitionAt(ring.PartitionOf(Simulation.TokenOf(attempt.Call.Key))).ChangedInEpoch <= attempt.RingEpoch) continue;
@@ -207,7 +188,9 @@ internal sealed class SimNode : ICoordinatorPort
         Replica.Take(ring);
         CatchUp.Use(ring.Members.Select(member => member.ReplicaId).Where(member => member != Id));
         Lag.Use(ring);
-        Coordinator.Ring = ring;
+        Host.Ranking.Retain(ring);
+        Queue.Ring = ring;
+        Queue.Advance();
         Router.Ring = ring;
         Watches?.Step(hub => hub.UseRing(ring));
         foreach (var lane in _lanes.Values.ToList()) lane.UseRing();
@@ -308,6 +291,7 @@ internal sealed class SimNode : ICoordinatorPort
         _writeRelays!.OnPeerLost(other.Id);
         _hintRelays!.OnPeerLost(other.Id);
         Coordinator.OnPeerLost(other.Id);
+        Queue.Advance();
         Router.OnPeerLost(other.Id);
         Watches?.Step(hub => hub.OnPeerLost(other.Id));
     }
@@ -333,21 +317,11 @@ internal sealed class SimNode : ICoordinatorPort
     /// <summary>Reopens the lane to a peer, which then waits for this node's hint report.</summary>
     private void Open(SimNode other)
     {
-        if (!Simulation.TellsHints || !other.IsUp) return;
+        if (!other.IsUp) return;
+        Host.Restarted.OnConnected(other.Id, (ulong)other.Incarnation);
+        if (!Simulation.TellsHints) return;
         other.CatchUp.Opened(Id);
         _handoff!.Opened(other.Id);
-    }
-
-    /// <summary>The probes would change the recorded seeds of the planted bugs.</summary>
-    private void OnPeerQuiet(ReplicaId peer)
-    {
-        if (Simulation.Bug == PlantedBug.None) Later(10, () => Router.OnPeerQuiet(peer));
-    }
-
-    private bool IsBehind(Token token)
-    {
-        var isAnyHeard = CatchUp.Unheard < Simulation.Nodes.Length - 1;
-        return IsCatchingUp || (CatchUp.IsBehind(token) && !(Simulation.Bug == PlantedBug.CaughtUpTooEarly && isAnyHeard));
     }
 
     /// <summary>Schedules an action, which runs only if this incarnation is still alive.</summary>
@@ -472,6 +446,7 @@ internal sealed class SimNode : ICoordinatorPort
         if (!_tickets.Remove(ticket, out var waiting))
             throw new SimulationFault($"{this} responded to unknown ticket {ticket}: {reply}.");
         if (waiting.Attempt is not null) Simulation.Checker.Answers(waiting.Attempt, reply);
+        if (reply is Overloaded { Reason: OverloadReason.HotKey } && waiting.Request is WriteRequest shed) OnShed(shed);
         waiting.Reply(reply);
     }
 
@@ -480,9 +455,24 @@ internal sealed class SimNode : ICoordinatorPort
     private void Start(Attempt? attempt, IProtocolMessage request, long remainingMilliseconds, Action<ClientReply> reply)
     {
         var ticket = ++_lastTicket;
-        _tickets.Add(ticket, (attempt, reply));
-        Coordinator.Start(ticket, request, Coordinator.Now + remainingMilliseconds);
+        _tickets.Add(ticket, (attempt, request, reply));
+        var running = Coordinator.Count;
+        Queue.Add(ticket, request, Coordinator.Now + remainingMilliseconds);
+        var isWaiting = Coordinator.Count == running && _tickets.ContainsKey(ticket);
+        if (isWaiting && request is WriteRequest && Queue.HasPacedRequests) Simulation.Checker.Cover("write paced");
+        Queue.Advance();
         Sweep();
+    }
+
+    private void OnShed(WriteRequest write)
+    {
+        Simulation.Checker.Cover("paced write rejected");
+        if (Simulation.Bug != PlantedBug.ShedWriteRunsAnyway) return;
+        Later(10, () =>
+        {
+            _tickets.Add(++_lastTicket, (null, new Get(write.Key), _ => { }));
+            Coordinator.Start(_lastTicket, write, Coordinator.Now + 250);
+        });
     }
 
     private void Answered(ulong number, SimNode from, Sent sent, ReplicaReply reply, DotSet? known)
@@ -511,7 +501,8 @@ internal sealed class SimNode : ICoordinatorPort
         }
 
         if (Simulation.Bug == PlantedBug.ListingPassesShortPage && reply is ReplicaKeys keys) reply = keys with { IsEnd = true };
-        Coordinator.OnResponse(number, reply);
+        Queue.OnResponse(number, reply);
+        Queue.Advance();
     }
 
     private static void Read(Attempt attempt, SimNode from, DotSet? known) =>
@@ -542,13 +533,14 @@ internal sealed class SimNode : ICoordinatorPort
     /// <summary>Checks deadlines periodically while requests are in flight.</summary>
     public void Sweep()
     {
-        if (_isSweeping || (Router.IsIdle && Coordinator.IsIdle)) return;
+        if (_isSweeping || (Router.IsIdle && Queue.IsIdle)) return;
         _isSweeping = true;
         Later(SweepMicroseconds, () =>
         {
             _isSweeping = false;
             Router.Sweep();
-            Coordinator.Sweep();
+            Queue.Sweep();
+            Queue.Advance();
             Sweep();
         });
     }

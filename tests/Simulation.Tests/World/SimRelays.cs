@@ -12,10 +12,10 @@ internal sealed class SimRelays
     private bool _isFlushing;
     private bool _isSweeping;
 
-    public SimRelays(SimNode node, long patienceMilliseconds)
+    public SimRelays(SimNode node, Func<Action<ReplicaId, LaneWork>, RelaySender> create)
     {
         _node = node;
-        _sender = new RelaySender(new RelayEnvironment(node.Id, node.Time, () => node.Ring, IsUsable, patienceMilliseconds), Transmit);
+        _sender = create(Transmit);
     }
 
     /// <summary>Defers a request to the end of the current event, if it may be relayed.</summary>
@@ -36,8 +36,6 @@ internal sealed class SimRelays
     public bool TryConsume(WorkResponse response) => _sender.TryConsume(response.Number, response.Message);
 
     public void OnPeerLost(ReplicaId peer) => _sender.OnPeerLost(peer);
-
-    private bool IsUsable(ReplicaId member) => _node.IsReachable(member) && _node.Simulation.NodeOf(member).SupportsRelays;
 
     private void Transmit(ReplicaId member, LaneWork work) => _node.LaneTo(_node.Simulation.NodeOf(member)).Transmit(work);
 

@@ -14,6 +14,7 @@ internal sealed class SimRouterPort : IRequestRouterPort<SimCaller>
 
     private readonly SimNode _node;
     private readonly WriteIdSource _writeIds;
+    private readonly HashSet<ReplicaId> _silent = [];
     private RequestRouter<SimCaller> _router = null!;
 
     private SimRouterPort(SimNode node)
@@ -28,20 +29,8 @@ internal sealed class SimRouterPort : IRequestRouterPort<SimCaller>
     public static RequestRouter<SimCaller> RouterOf(SimNode node)
     {
         var port = new SimRouterPort(node);
-        return port._router = new RequestRouter<SimCaller>(EnvironmentOf(node) with { WriteIds = port._writeIds }, port) { Ring = node.Ring };
+        return port._router = node.Pipeline.CreateRouter(port, isWarm: () => node.Simulation.Hedges);
     }
-
-    public static RequestRouterEnvironment EnvironmentOf(SimNode node) => new(
-        node.Id, node.IsReachable, node.IsReachable, node.Replica.Hints.HoldsFor, () => node.Ring.MemberOf(node.Id) is null ? new NotReady("it is in no ring") : null,
-        node.Time, ValueBytesLimit: 1 << 20, Timeout: TimeSpan.FromMilliseconds(250), new Admission(1_000, TimeSpan.FromSeconds(1), node.Time))
-    {
-        HasSloppyReads = node.Simulation.HasSloppyReads,
-        Down = () => node.Down,
-        FailoverAfterMilliseconds = FailoverMilliseconds,
-        Overdue = SimNode.Overdue,
-        IsWarm = () => node.Simulation.Hedges,
-        SilenceChanged = (_, isSilent) => node.Simulation.Checker.Cover(isSilent ? "coordinator silent" : "silence ended"),
-    };
 
     public bool TrySend(RoutedRequest<SimCaller> routed)
     {
@@ -61,6 +50,7 @@ internal sealed class SimRouterPort : IRequestRouterPort<SimCaller>
             return true;
         }
 
+        CoverAvoidedOwner(routed);
         var request = AsSent(routed);
         if (target == _node.Id)
         {
@@ -81,6 +71,16 @@ internal sealed class SimRouterPort : IRequestRouterPort<SimCaller>
     public void Withdraw(RoutedRequest<SimCaller> routed) => _node.LaneTo(Simulation.NodeOf(routed.Target)).Withdraw(routed.Number);
 
     public void Reply(SimCaller client, ClientReply reply) => client.Reply(reply);
+
+    private void CoverAvoidedOwner(RoutedRequest<SimCaller> routed)
+    {
+        var first = Routing.FirstOwnerOf(_node.Ring, routed.Token);
+        var ranking = _node.Pipeline.Ranking;
+        if (ranking.IsSilent(first) && _silent.Add(first)) Simulation.Checker.Cover("coordinator silent");
+        if (!ranking.IsSilent(first) && _silent.Remove(first)) Simulation.Checker.Cover("silence ended");
+        if (routed.Target == first || !_node.IsReachable(first) || routed.Request is not Put { Context.IsEmpty: true }) return;
+        if (ranking.IsStarting(first, routed.Token, isRead: false)) Simulation.Checker.Cover("restarted peer avoided");
+    }
 
     /// <summary>The request to send, altered by the planted bug if there is one.</summary>
     private ClientRequest AsSent(RoutedRequest<SimCaller> routed)

@@ -8,7 +8,7 @@ namespace AkkaKv.Simulation.Tests;
 /// A deterministic, single-threaded simulation of a whole cluster. The same seed always produces the same events and messages.
 /// </summary>
 /// <remarks>
-/// <para><em>Real</em>: <see cref="RequestRouter{TClient}"/>, <see cref="Coordinator"/> with all its operations and quorums,
+/// <para><em>Real</em>: the <see cref="RequestPipeline"/> with its router, queue, coordinator, operations and quorums,
 /// <see cref="RecordMerge"/>, <see cref="Record"/> and its codec, <see cref="Ring"/>, <see cref="ClaimPlanner"/>, <see cref="Routing"/>,
 /// <see cref="RequestCheck"/>, contexts, hybrid clocks, <see cref="Replication"/>, <see cref="LaneProtocol"/> with its frames as bytes,
 /// <see cref="StoreReplica"/>, <see cref="HintIndex"/>, <see cref="HandoffScheduler"/>, <see cref="HandoffWorker"/>,
@@ -45,9 +45,6 @@ namespace AkkaKv.Simulation.Tests;
 internal sealed class Simulation
 {
     private const int MaximumEvents = 2_000_000;
-
-    /// <summary>With <see cref="HasShortHistories"/>, how many requests a key receives.</summary>
-    private const int RequestsPerKey = 7;
 
     /// <summary>The partition count in seeds that test moves. They have few keys, and empty partitions only cost time.</summary>
     private const int FewPartitions = PartitionCut.Least;
@@ -192,6 +189,9 @@ internal sealed class Simulation
 
     public ImmutableArray<string> Keys { get; set; } = [];
 
+    /// <summary>With <see cref="HasShortHistories"/>, how many requests a key receives.</summary>
+    private int RequestsPerKey => Faults.CrowdSize > 0 ? 3 * Faults.CrowdSize : 7;
+
     /// <summary>A cluster without random faults or clients; N=3, W=2, R=2. Replica IDs ascend in the order of the names.</summary>
     public static Simulation Scripted(params IReadOnlyList<string> names) =>
         ScriptedIn(1, names);
@@ -247,6 +247,7 @@ internal sealed class Simulation
             faults = (shape.Of(0.8) ? Faults.None : faults) with { CutLinksHoldFrames = true, IsolationEveryMilliseconds = shape.Between(150, 400) };
         }
 
+        if (bug == PlantedBug.ShedWriteRunsAnyway || (bug == PlantedBug.None && seed % 9 == 0)) faults = faults.WithCrowd(shape);
         var simulation = new Simulation(
             seed, faults, nodes, replicas, majority, majority, bug, trace is not null, isScripted: false, isModelled: isModelled);
         simulation.HasShortHistories = true;
@@ -262,6 +263,7 @@ internal sealed class Simulation
             PauseEveryMilliseconds = shape.Between(150, 600),
             ArePausesShort = true,
         };
+        if (seed % 5 == 0) faults = faults.WithCrowd(shape);
         var simulation = With(faults, seed, shape.Between(3, 5), isTraced: trace is not null, isModelled: false);
         simulation.HasShortHistories = true;
         simulation._usesShippedClient = true;
@@ -480,9 +482,10 @@ internal sealed class Simulation
     {
         Trace.Add($"{Nodes.Length} nodes, N={Ring.Document.Replicas} W={Ring.Document.WriteQuorum} R={Ring.Document.ReadQuorum}, {Faults}");
         Keys = !Keys.IsEmpty ? Keys : HasShortHistories
-            ? [.. Enumerable.Range(0, 12).Select(number => $"{Chance.OneOf(["key", "key", "key", "key", "each", "last"])}{number}")]
+            ? [.. Enumerable.Range(0, Faults.CrowdSize > 0 ? 4 : 12).Select(number => $"{Chance.OneOf(["key", "key", "key", "key", "each", "last"])}{number}")]
             : [.. Enumerable.Range(0, _isListing ? 12 : Chance.Between(1, 4)).Select(number => Chance.Of(0.35) ? $"last{number}" : number % 2 == 1 ? $"each{number}" : $"key{number}")];
         var count = HasShortHistories ? Chance.Between(2, 3) : Chance.Between(2, 6);
+        if (Faults.CrowdSize > 0) count = Faults.CrowdSize;
         var library = _usesShippedClient ? new ShippedClient(this) : null;
         library?.WarmUp(reads: 80 * Nodes.Length);
         var clients = Enumerable.Range(0, count)
@@ -499,6 +502,7 @@ internal sealed class Simulation
         Faults = Faults.None;
         faults.End();
         Settle();
+        if (drawn.CrowdSize > 0) Wait(SiblingPacer.LongestWaitMilliseconds);
         RunUntilQuiet();
         Checker.HandedOver(
             areWhole: drawn is { CrashEveryMilliseconds: 0, CleanStopEveryMilliseconds: 0 } && Bug != PlantedBug.DotForgotten,

@@ -98,7 +98,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
         _traffic = traffic;
         _life = life;
         _path = path;
-        _entry = new RequestEntry(RouterEnvironments.Of(node, disk, peers, traffic, () => RouterEnvironments.WhyNotReady(node.Ring, life)));
+        _entry = path.Pipelines[0].CreateEntry();
         _client = client;
         _session = hello.Session;
         _expectedCluster = hello.ClusterId;

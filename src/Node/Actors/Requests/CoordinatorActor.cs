@@ -1,5 +1,3 @@
-using System.Buffers.Binary;
-using System.Security.Cryptography;
 using Akka.Actor;
 using Akka.Event;
 using AkkaKv.Protocol;
@@ -43,18 +41,15 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
     private readonly RelaySender _relays;
     private readonly Outgoing<WorkResponse> _toClients = new();
     private readonly Sweeper<Sweep> _sweeper = new(TimeSpan.FromMilliseconds(5));
-    private Task _adoption = Task.CompletedTask;
     private ulong _lastTicket;
     private long _lastWarning = long.MinValue / 2;
 
     /// <summary>Creates a coordinator.</summary>
     /// <param name="loop">Its event loop.</param>
     /// <param name="node">This node.</param>
-    /// <param name="disk">Its data directory and stores.</param>
-    /// <param name="peers">The state of the other nodes.</param>
     /// <param name="traffic">Admission control and load statistics.</param>
     /// <param name="path">The node's stores and lanes.</param>
-    public CoordinatorActor(int loop, NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, RequestPath path)
+    public CoordinatorActor(int loop, NodeContext node, Traffic traffic, RequestPath path)
     {
         _mark = traffic.NewMark(path.Senders.Register(Self));
         _node = node;
@@ -62,64 +57,23 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
         _path = path;
         _self = Self;
         _replicas = new ReplicaSender(path, node.Self, _self, loop);
-        // A slow relay is bypassed before its targets are replaced with fallback nodes.
-        _relays = _replicas.UseRelays(node, peers, patience: node.Settings.Hints.StandInAfter / 2);
+        var pipeline = path.Pipelines[loop];
+        _relays = _replicas.UseRelays(pipeline.CreateRelays);
         _load = traffic.Load.NewPart();
         _replicaTimer = new ReplicaTimer(node.Meters.ReplicaDuration, node.Time);
-        _coordinator = new Coordinator(
-            new CoordinatorEnvironment(
-                node.Self, peers.IsReachable, peers.CatchUp.IsBehind, node.Time, node.Settings.ValueBytesLimit,
-                node.Settings.RequestsInFlight, (long)node.Settings.HedgeAfter.TotalMilliseconds)
-            {
-                Clocks = node.Clocks,
-                Space = peers.Space,
-                Siblings = node.Settings.SiblingLimits,
-                HintAfterMilliseconds = (long)node.Settings.Hints.After.TotalMilliseconds,
-                FallbackAfterMilliseconds = (long)node.Settings.Hints.StandInAfter.TotalMilliseconds,
-                Overdue = OverdueWrites.For(node.Settings.FailoverAfter, node.Settings.LaneSilence),
-                HasSloppyReads = node.Settings.HasSloppyReads,
-                AllNodesSupport = peers.Features.AllKnow,
-                MinimumFencingToken = (ulong)node.Settings.MinimumFencingToken,
-                Meters = node.Meters,
-                Coordinators = traffic.Loops.Length,
-                IsOnThisLoop = token => path.CoordinatorOf(token).Equals(_self),
-                PromiseCacheBytes = disk.Memory.PromiseCacheBytes,
-                PartitionPromises = path.PartitionPromises,
-                Process = BinaryPrimitives.ReadUInt64LittleEndian(RandomNumberGenerator.GetBytes(8)) | 1,
-                IsBehind = replica => disk.Hints.HoldsFor(replica) || peers.IsSilent(replica),
-                HasKeyIndex = replica => peers.Features.Knows(replica, NodeFeature.KeyIndex),
-                PurgeOf = token => disk.Directory.Purges.Current.ValueOf(token),
-                AdoptPurge = (token, number) => AdoptPurge(disk, token, number),
-                RecoverIntent = (key, attempt) => path.Transactions.Recover(key, attempt),
-                ReadThroughRouter = (read, then) => path.Transactions.Read(read, reply => _self.Tell(new RoutedRead(reply, then), _self)),
-                PresentCollection = (head, timeout, then) =>
-                    path.Transactions.Present(head, timeout, reply => _self.Tell(new RoutedRead(reply, then), _self)),
-                QuietAfterMilliseconds = (long)node.Settings.FailoverAfter.TotalMilliseconds / 5,
-                PeerQuiet = peer => path.Routers.OnLoop(loop).Tell(new RequestRouterActor.PeerQuiet(peer), _self),
-                SpeedChanged = slow => peers.NoteSlow(loop, slow),
-            },
-            this)
-        {
-            Ring = node.Ring,
-        };
-        _queue = new CoordinatorQueue(
-            _coordinator, this, traffic.Admission, row => path.ReplicaOnThisLoop(row.Token)?.EstimateBytes(row),
-            new SpareRate(() => traffic.Loops[loop].BusyTime), disk.Memory.LargeReadBytes / traffic.LoopCount);
+        _queue = pipeline.CreateCoordinator(this);
+        _coordinator = _queue.Coordinator;
     }
-
-    private sealed record RoutedRead(ClientReply Reply, Action<ClientReply> Then)
-        : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     private sealed class Sweep : IDeadLetterSuppression;
 
-    public static Props Props(int loop, NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, RequestPath path) =>
-        Akka.Actor.Props.Create(() => new CoordinatorActor(loop, node, disk, peers, traffic, path));
+    public static Props Props(int loop, NodeContext node, Traffic traffic, RequestPath path) =>
+        Akka.Actor.Props.Create(() => new CoordinatorActor(loop, node, traffic, path));
 
     /// <inheritdoc/>
     public void Send(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch)
     {
         _replicaTimer.Begin(number, replica == _node.Self);
-        _queue.OnSent(number);
         _replicas.Enqueue(replica, _mark | number, request, deadline, ringEpoch);
     }
 
@@ -136,7 +90,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
         _coordinator.Spans.End(ticket, reply);
         if (_clients.Remove(ticket, out var client))
         {
-            _toClients.Add(client.Sender, new WorkResponse(client.Number, _queue.OnAnswered(ticket, client.Request, reply)));
+            _toClients.Add(client.Sender, new WorkResponse(client.Number, reply));
             for (var count = RequestsAnsweredBy(reply); count > 0; count--) Measure(KindOf(client.Request), client.StartedAt, reply);
         }
 
@@ -173,12 +127,11 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
                 break;
             case Sweep:
                 _sweeper.End();
-                _coordinator.Sweep();
                 _queue.Sweep();
                 _relays.Sweep();
                 break;
             case RingChanged changed:
-                _coordinator.Ring = changed.Ring;
+                _queue.Ring = changed.Ring;
                 break;
             case PeerLost lost:
                 _relays.OnPeerLost(lost.Replica);
@@ -191,7 +144,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
         _queue.Advance();
         _replicas.Flush();
         _toClients.Flush(_self);
-        if (!_coordinator.IsIdle || _queue.HasPacedRequests || !_relays.IsIdle) _sweeper.Begin(Context);
+        if (!_queue.IsIdle || !_relays.IsIdle) _sweeper.Begin(Context);
         return true;
     }
 
@@ -287,20 +240,12 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
         _log.Warning(warning);
     }
 
-    /// <summary>Adopts one number at a time. A later rejection reports a skipped number again.</summary>
-    private void AdoptPurge(NodeDisk disk, Token token, ulong number)
-    {
-        if (_adoption.IsCompleted && disk.Directory.Purges.ShouldAdopt(token, number))
-            _adoption = disk.Metadata.RunAsync(() => disk.Directory.Purges.AdoptIfPossible(token, number));
-    }
-
     private void OnResponse(WorkResponse response)
     {
         if (!SenderMark.IsOf(response.Number, _mark) || _relays.TryConsume(response.Number, response.Message)) return;
         var number = SenderMark.CountOf(response.Number);
         var reply = (ReplicaReply)response.Message;
         _replicaTimer.End(number);
-        _queue.OnReplicaResponse(number, reply);
-        _coordinator.OnResponse(number, reply);
+        _queue.OnResponse(number, reply);
     }
 }

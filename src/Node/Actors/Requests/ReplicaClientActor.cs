@@ -32,15 +32,14 @@ internal sealed class ReplicaClientActor : ReceiveActor
 
     /// <summary>Creates the actor.</summary>
     /// <param name="node">This node.</param>
-    /// <param name="peers">The state of the other nodes.</param>
     /// <param name="traffic">Issues the mark for its request numbers.</param>
     /// <param name="path">The node's stores and lanes.</param>
-    public ReplicaClientActor(NodeContext node, PeerTable peers, Traffic traffic, RequestPath path)
+    public ReplicaClientActor(NodeContext node, Traffic traffic, RequestPath path)
     {
         _node = node;
         _mark = traffic.NewMark(path.Senders.Register(Self));
         _replicas = new ReplicaSender(path, node.Self, Self);
-        _relays = _replicas.UseRelays(node, peers, RelayPatience);
+        _relays = _replicas.UseRelays(send => path.Pipelines[0].CreateRelays(send, (long)RelayPatience.TotalMilliseconds));
         Receive<ReplicaClientRequest>(request => OnRequests([request], path));
         Receive<Batch<ReplicaClientRequest>>(batch => OnRequests(batch.Items, path));
         Receive<WorkResponse>(OnResponse);
@@ -58,8 +57,8 @@ internal sealed class ReplicaClientActor : ReceiveActor
 
     private long Now => Monotonic.Milliseconds(_node.Time);
 
-    public static Props Props(NodeContext node, PeerTable peers, Traffic traffic, RequestPath path) =>
-        Akka.Actor.Props.Create(() => new ReplicaClientActor(node, peers, traffic, path));
+    public static Props Props(NodeContext node, Traffic traffic, RequestPath path) =>
+        Akka.Actor.Props.Create(() => new ReplicaClientActor(node, traffic, path));
 
     /// <inheritdoc/>
     protected override void PostStop() => FailAll(_ => true, RefusalReason.Unreachable, "this node is stopping");

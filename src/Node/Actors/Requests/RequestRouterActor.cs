@@ -32,7 +32,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
 {
     private readonly int _loop;
     private readonly NodeContext _node;
-    private readonly NodeLifecycle _life;
+    private readonly RequestPipeline _pipeline;
     private readonly RequestPath _path;
     private readonly RequestRouter<Client> _router;
     private readonly Outgoing<CoordinatorWork> _toCoordinators = new();
@@ -47,24 +47,15 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
     private readonly ActorClients _actors;
     private long _sentCount;
 
-    public RequestRouterActor(
-        NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, NodeLifecycle life, RequestPath path, int loop)
+    public RequestRouterActor(NodeContext node, PeerTable peers, Traffic traffic, RequestPath path, int loop)
     {
         _loop = loop;
         _node = node;
         _peers = peers;
-        _life = life;
         _path = path;
         _mark = traffic.NewMark(path.Senders.Register(Self));
-        _router = new RequestRouter<Client>(
-            RouterEnvironments.Of(node, disk, peers, traffic, WhyNotReady) with
-            {
-                IsWarm = () => Math.Max(_sentCount, traffic.Load.Total) >= SilenceDetector<ReplicaId>.WarmUpRequests,
-            },
-            this)
-        {
-            Ring = node.Ring,
-        };
+        _pipeline = path.Pipelines[loop];
+        _router = _pipeline.CreateRouter(this, () => Math.Max(_sentCount, traffic.Load.Total) >= SilenceDetector<ReplicaId>.WarmUpRequests);
         _multi = loop == 0 ? Context.ActorOf(MultiRequestActor.Props(Self, node, peers, traffic), "multi") : null;
         var options = new AkkaKvOptions { Timeout = node.Settings.RequestTimeout, TimeProvider = node.Time };
         _actors = new ActorClients(Self, options, path, traffic.Messages);
@@ -103,17 +94,14 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
 
     private sealed class Sweep : IDeadLetterSuppression;
 
-    internal sealed record PeerQuiet(ReplicaId Peer) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
-
     /// <summary>The destination of a response.</summary>
     /// <param name="Actor">The actor that sent the request.</param>
     /// <param name="Number">The number of its <see cref="RouterRequest"/>; null if the actor sent the bare request.</param>
     internal readonly record struct Client(IActorRef Actor, ulong? Number);
 
     /// <summary>The props of the router on an event loop.</summary>
-    public static Props Props(
-        NodeContext node, NodeDisk disk, PeerTable peers, Traffic traffic, NodeLifecycle life, RequestPath path, int loop = 0) =>
-        Akka.Actor.Props.Create(() => new RequestRouterActor(node, disk, peers, traffic, life, path, loop));
+    public static Props Props(NodeContext node, PeerTable peers, Traffic traffic, RequestPath path, int loop = 0) =>
+        Akka.Actor.Props.Create(() => new RequestRouterActor(node, peers, traffic, path, loop));
 
     /// <inheritdoc/>
     public bool TrySend(RoutedRequest<Client> request)
@@ -167,7 +155,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
     protected override void PostStop()
     {
         _router.Close();
-        _peers.ClearSilent();
+        _pipeline.Ranking.ClearSilence();
         _actors.Close();
     }
 
@@ -210,7 +198,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
         else _multi.Forward(request);
     }
 
-    private NotReady? WhyNotReady() => RouterEnvironments.WhyNotReady(_router.Ring, _life);
+    private NotReady? WhyNotReady() => _pipeline.WhyNotReady(_router.Ring);
 
     private void OnResponse(WorkResponse response)
     {

@@ -19,14 +19,10 @@ internal sealed class CommandForwarder
     /// <summary>The writes of further groups run locally.</summary>
     private const int QueueLimit = 64;
 
-    /// <summary>How long an executor is skipped after it has failed a request.</summary>
-    private const int SuspensionMilliseconds = 5_000;
-
     private readonly Dictionary<(ReplicaId, Token), ForwardingQueue> _busy = [];
 
     /// <summary>Queues are reused, because each leaves receipts.</summary>
     private readonly Stack<ForwardingQueue> _idle = new();
-    private ImmutableHashSet<ReplicaId> _suspended = [];
     private ImmutableList<IReadOnlySet<ReadOnlyMemory<byte>>> _unsettled = [];
 
     public CommandForwarder(RedisServices services, IRedisPeers peers)
@@ -51,7 +47,7 @@ internal sealed class CommandForwarder
         foreach (var owner in ring.OwnerIdsOf(ring.PartitionOf(group)))
         {
             if (owner == Peers.Self) return null;
-            if (Peers.IsServing(owner) && !_suspended.Contains(owner)) return (owner, group);
+            if (Peers.IsServing(owner) && !Peers.Ranking.HasRefusedWork(owner)) return (owner, group);
         }
 
         return null;
@@ -90,14 +86,6 @@ internal sealed class CommandForwarder
         {
             _unsettled = _unsettled.Remove(keys);
         }
-    }
-
-    public async Task SuspendAsync(ReplicaId executor)
-    {
-        if (_suspended.Contains(executor)) return;
-        _suspended = _suspended.Add(executor);
-        await Services.Cluster.DelayAsync(SuspensionMilliseconds).ConfigureAwait(false);
-        _suspended = _suspended.Remove(executor);
     }
 
     /// <summary>Any loop may call it.</summary>

@@ -84,7 +84,7 @@ internal sealed class ForwardingQueue(CommandForwarder forwarder)
         var (request, sentAt) = (CreateRequest(batches), Environment.Now);
         var replies = await AskAsync(executor, request).ConfigureAwait(false);
         var hasRun = replies?.Pipelines.Count > 0;
-        if (!hasRun) Environment.Detach(forwarder.SuspendAsync(executor));
+        if (!hasRun) forwarder.Peers.Ranking.OnRefusedWork(executor);
         replies ??= await SettleAsync(request, sentAt + (2 * TimeoutMilliseconds)).ConfigureAwait(false);
         if (replies is null)
         {

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Collections.Immutable;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -30,14 +29,17 @@ internal sealed record OutdatedDisk(string Name, string Reason, DateTimeOffset R
 /// <param name="context">This node.</param>
 /// <param name="disk">This node's disk. The local replica counts as unreachable until the disk is confirmed.</param>
 /// <param name="peerProgress">Each peer's last reported sync progress, persisted on disk.</param>
-internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerProgressFile peerProgress)
+internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerProgressFile peerProgress) : IPeerView
 {
-    private readonly ConcurrentDictionary<int, (ReplicaId Replica, long Milliseconds)[]> _slow = new();
-
-    /// <summary>A peer appears once for each router that considers it silent.</summary>
-    private ImmutableArray<ReplicaId> _silent = [];
+    private readonly ConcurrentDictionary<int, PeerRanking> _rankings = new();
     private LagMonitor? _lag;
     private RestartedPeers? _restarted;
+
+    public ReplicaId Self => context.Self;
+
+    public Ring? Ring => context.Ring;
+
+    public DownMembers Down => Liveness.Down;
 
     /// <summary>The state of the lane to each other member. Written by that lane.</summary>
     public ConcurrentDictionary<ReplicaId, PeerState> States { get; } = new();
@@ -98,8 +100,8 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerProgress
 
     public RestartedPeers Restarted => Volatile.Read(ref _restarted) ?? LazyInitializer.EnsureInitialized(ref _restarted, CreateRestarted);
 
-    /// <summary>The replicas that any local coordinator considers slow, each with the highest median read latency reported.</summary>
-    public IEnumerable<(ReplicaId Replica, long Milliseconds)> Slow => _slow.Values.SelectMany(slow => slow)
+    /// <summary>The replicas that any event loop considers slow, each with the highest median read latency reported.</summary>
+    public IEnumerable<(ReplicaId Replica, long Milliseconds)> Slow => _rankings.Values.SelectMany(ranking => ranking.Slow)
         .GroupBy(slow => slow.Replica).Select(slow => (slow.Key, slow.Max(one => one.Milliseconds)));
 
     /// <summary>The current or former members whose disks this node has rejected as outdated.</summary>
@@ -121,18 +123,17 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerProgress
     /// </summary>
     public bool IsReadable(ReplicaId replica) => replica == context.Self ? disk.Identity.IsConfirmed : IsReachable(replica);
 
-    /// <summary>True if a peer has just stopped responding (<see cref="SilenceDetector{TNode}"/>). Written by the routers.</summary>
-    public bool IsSilent(ReplicaId replica) => _silent is { IsEmpty: false } silent && silent.Contains(replica);
+    public bool HoldsHintsFor(ReplicaId replica) => disk.Hints.HoldsFor(replica);
 
-    public void SetSilent(ReplicaId replica, bool isSilent) =>
-        ImmutableInterlocked.Update(ref _silent, silent => isSilent ? silent.Add(replica) : silent.Remove(replica));
+    public bool IsCatchingUp(Token token) => CatchUp.IsBehind(token);
 
-    public void ClearSilent() => _silent = [];
+    public bool Supports(ReplicaId member, NodeFeature feature) => Features.Knows(member, feature);
 
-    /// <summary>Replaces the set of replicas that one coordinator considers slow.</summary>
-    /// <param name="sender">The coordinator's number (<see cref="SenderMark"/>).</param>
-    /// <param name="slow">The replicas, each with its median read latency.</param>
-    public void NoteSlow(int sender, IEnumerable<(ReplicaId Replica, long Milliseconds)> slow) => _slow[sender] = [.. slow];
+    public bool AllSupport(NodeFeature feature) => Features.AllKnow(feature);
+
+    /// <summary>The ranking of an event loop.</summary>
+    public PeerRanking RankingOf(int loop) =>
+        _rankings.TryGetValue(loop, out var ranking) ? ranking : _rankings.GetOrAdd(loop, new PeerRanking(this, context.Time));
 
     /// <summary>Applies a ring change.</summary>
     /// <param name="before">The previous ring; null for none.</param>
@@ -143,6 +144,7 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerProgress
         Addresses.OnRing(before, ring);
         Space.Retain(members);
         Restarted.Retain(members);
+        foreach (var ranking in _rankings.Values) ranking.Retain(ring);
         CatchUp.Use(members.Where(member => member != context.Self));
         Lag.Use(ring);
         Liveness.Use(ring.Document.ClusterId, members, Monotonic.Milliseconds(context.Time), ring.DataCenterOf);

@@ -12,9 +12,6 @@ internal sealed class RegisterBroadcaster
 {
     private const int IdleLimit = 1_024;
 
-    /// <summary>How long reads avoid a replica that made one of them hedge.</summary>
-    private const long AvoidMilliseconds = 5_000;
-
     /// <summary>By default, a lane sends a record of this size in chunks, after all earlier ones.</summary>
     private const int LargeRecordBytes = 16 * 1024;
 
@@ -25,8 +22,6 @@ internal sealed class RegisterBroadcaster
     private readonly IRegisterPort _port;
     private readonly RegisterHints _hints;
     private readonly Dictionary<ulong, (RegisterBroadcast Broadcast, ReplicaId Owner, long SentAt)> _inFlight = [];
-    private readonly Dictionary<ReplicaId, long> _avoidedUntil = [];
-    private readonly AwaitedResponses _overtaken = new();
     private readonly HedgePolicy _hedging;
     private readonly Stack<RegisterBroadcast> _idle = new();
     private Ring _ring;
@@ -61,6 +56,8 @@ internal sealed class RegisterBroadcaster
     /// <summary>When <see cref="Sweep"/> is next due, in monotonic milliseconds; <see cref="long.MaxValue"/> for never.</summary>
     public long DueAt => Math.Min(_hints.DueAt, _firstDueAt);
 
+    private PeerRanking Ranking => _environment.Ranking;
+
     private long Now => Monotonic.Milliseconds(_environment.Time);
 
     /// <summary>Sends a request to all replicas of a partition.</summary>
@@ -94,7 +91,7 @@ internal sealed class RegisterBroadcaster
         {
             var now = Now;
             Span<ReplicaId> chosen = stackalloc ReplicaId[group.Required];
-            if (TryChoose(group.Owners.AsSpan(), chosen, now))
+            if (TryChoose(group.Owners.AsSpan(), chosen))
             {
                 broadcast.FirstAttempts = chosen.Length;
                 broadcast.SentAt = now;
@@ -113,13 +110,14 @@ internal sealed class RegisterBroadcaster
     {
         if (!_inFlight.Remove(number, out var sent))
         {
-            _overtaken.TryRemove(number, out _);
+            Ranking.OnLateResponse(ReadSender.Registers, number, reply);
             _hints.OnResponse(number, reply);
             return;
         }
 
         var (broadcast, owner, sentAt) = sent;
         _environment.Delays.Record(DelayKind.Replica, broadcast.Request, Now - sentAt, owner);
+        if (reply is ReplicaRecord && _ring.DataCenters.Length == 1) Ranking.RecordLatency(owner, Now - sentAt);
         var tally = broadcast.Tally;
         tally.Add(owner, reply);
         HighestRound = Math.Max(HighestRound, tally.HighestRound);
@@ -129,7 +127,7 @@ internal sealed class RegisterBroadcaster
             if (broadcast.Request is RegisterAccept accept) TrackLaggingOwners(broadcast, accept.Key);
             if (broadcast.FirstAttempts > 0 && number <= broadcast.Attempts[broadcast.FirstAttempts - 1].Number)
                 _hedging.RecordLatency(Now - sentAt);
-            if (broadcast.FirstAttempts > 0 && !broadcast.CanHedge) AvoidLaggingOwners(broadcast);
+            if (broadcast.FirstAttempts > 0 && !broadcast.CanHedge) ReportLaggingOwners(broadcast);
             End(broadcast, hasMajority: true);
         }
         else if (broadcast.Listener.ShouldAbort(tally))
@@ -162,7 +160,7 @@ internal sealed class RegisterBroadcaster
     public void Sweep(long now)
     {
         _hints.Sweep(now);
-        _overtaken.Expire(now - AwaitedResponses.LaggingMilliseconds);
+        Ranking.Sweep();
         if (now < _firstDueAt) return;
         _firstDueAt = _inFlight.Values.Select(sent => sent.Broadcast.DueAt).Where(time => time > now).Append(long.MaxValue).Min();
         foreach (var broadcast in Open(broadcast => broadcast.DueAt <= now))
@@ -178,14 +176,6 @@ internal sealed class RegisterBroadcaster
         }
     }
 
-    /// <summary>True if a replica is a good choice for a read: it is reachable, up to date, and has not been slow recently.</summary>
-    public bool IsResponsive(ReplicaId owner, long now) =>
-        _environment.IsReachable(owner) && !_environment.IsBehind(owner) && !_overtaken.Contains(owner)
-        && !(_avoidedUntil.TryGetValue(owner, out var until) && now < until);
-
-    /// <summary>Makes reads prefer other replicas for a while.</summary>
-    public void Avoid(ReplicaId owner) => _avoidedUntil[owner] = Now + AvoidMilliseconds;
-
     private RegisterBroadcast Begin(Ring ring, int partition, ReplicaRequest request, long deadline, IBroadcastListener listener)
     {
         var broadcast = Rent();
@@ -200,17 +190,19 @@ internal sealed class RegisterBroadcaster
         return broadcast;
     }
 
-    /// <summary>Chooses the local replica, then others in ring order. False if too few are reachable and responsive.</summary>
-    private bool TryChoose(ReadOnlySpan<ReplicaId> owners, Span<ReplicaId> chosen, long now)
+    /// <summary>False if one of the best replicas is likely to delay the read. Under load, all remote ones can count as slow.</summary>
+    private bool TryChoose(ReadOnlySpan<ReplicaId> owners, Span<ReplicaId> chosen)
     {
-        var (self, count) = (_environment.Self, 0);
-        if (owners.Contains(self) && IsResponsive(self, now)) chosen[count++] = self;
-        foreach (var owner in owners)
+        Span<ReplicaId> ranked = stackalloc ReplicaId[owners.Length];
+        owners.CopyTo(ranked);
+        Ranking.Order(_ring, ranked);
+        ranked[..chosen.Length].CopyTo(chosen);
+        foreach (var owner in chosen)
         {
-            if (count < chosen.Length && owner != self && IsResponsive(owner, now)) chosen[count++] = owner;
+            if (Ranking.HealthOf(owner) is not (ReplicaHealth.Responsive or ReplicaHealth.Slow)) return false;
         }
 
-        return count == chosen.Length;
+        return true;
     }
 
     private bool TryWaitForOthers(RegisterBroadcast broadcast)
@@ -280,14 +272,15 @@ internal sealed class RegisterBroadcaster
         _firstDueAt = Math.Min(_firstDueAt, broadcast.DueAt);
     }
 
-    private void AvoidLaggingOwners(RegisterBroadcast broadcast)
+    private void ReportLaggingOwners(RegisterBroadcast broadcast)
     {
         for (var i = 0; i < broadcast.FirstAttempts; i++)
         {
             var (number, owner) = broadcast.Attempts[i];
             if (broadcast.Tally.IsGrantedBy(owner) || broadcast.Tally.IsUnmatched(owner)) continue;
-            if (Now < broadcast.HedgeAt && _inFlight.TryGetValue(number, out var sent)) _overtaken.TryAdd(owner, number, sent.SentAt);
-            else Avoid(owner);
+            var isPending = _inFlight.TryGetValue(number, out var sent);
+            if (isPending) Ranking.OnOvertaken(owner, ReadSender.Registers, number, sent.SentAt);
+            if (!isPending || Now >= broadcast.HedgeAt) Ranking.OnLagged(owner);
         }
     }
 

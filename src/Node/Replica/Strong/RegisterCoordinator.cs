@@ -43,22 +43,22 @@ internal sealed record RegisterEnvironment(ReplicaId Self, ulong Process, TimePr
     public int RegisterLimitBytes { get; init; } = 512;
 
     /// <summary>Whether a replica is currently reachable.</summary>
-    public Func<ReplicaId, bool> IsReachable { get; init; } = _ => true;
+    public required Func<ReplicaId, bool> IsReachable { get; init; }
 
-    /// <summary>Whether a replica may have missed writes. Reads prefer the others.</summary>
-    public Func<ReplicaId, bool> IsBehind { get; init; } = _ => false;
+    /// <summary>Chooses the replicas of a read.</summary>
+    public required PeerRanking Ranking { get; init; }
 
     /// <summary>Whether every member of the ring supports a feature.</summary>
-    public Func<NodeFeature, bool> AllNodesSupport { get; init; } = _ => true;
+    public required Func<NodeFeature, bool> AllNodesSupport { get; init; }
 
     /// <summary>The local purge number and floor of a token's partition.</summary>
-    public Func<Token, PurgeState> PurgeOf { get; init; } = _ => PurgeState.None;
+    public required Func<Token, PurgeState> PurgeOf { get; init; }
 
     /// <summary>The node's partition promises; null to prepare every key that has no cached promise.</summary>
     public PartitionPromises? PartitionPromises { get; init; }
 
     /// <summary>Called periodically with a key and the attempt whose intent blocks its requests.</summary>
-    public Action<ReadOnlyMemory<byte>, AttemptId> RecoverIntent { get; init; } = (_, _) => { };
+    public required Action<ReadOnlyMemory<byte>, AttemptId> RecoverIntent { get; init; }
 
     /// <summary>The lowest fencing token for a new lease holder.</summary>
     public ulong MinimumFencingToken { get; init; }

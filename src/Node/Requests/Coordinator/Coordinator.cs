@@ -13,14 +13,14 @@ internal sealed class Coordinator : IRegisterPort
 {
     private const int RepairLimit = 1_024;
     private const long RepairMilliseconds = 1_000;
+    private const long ProbeMilliseconds = 60_000;
 
     private static readonly ReplicaRefusal ConnectionLost = new(RefusalReason.Unreachable, "the connection was lost");
 
     private readonly ICoordinatorPort _port;
     private readonly Dictionary<ulong, PendingReplicaRequest> _pending = [];
 
-    /// <summary>Background reads that check whether a slow replica has recovered. At most one per replica.</summary>
-    private readonly Dictionary<ulong, (ReplicaId Replica, long SentAt)> _probes = [];
+    private readonly SlowReplicaProbes _probes;
 
     /// <summary>
     /// Read repairs in flight, kept only to learn of a newer purge from a rejection. Entries may be dropped: a later request learns the
@@ -43,7 +43,8 @@ internal sealed class Coordinator : IRegisterPort
     {
         Environment = environment;
         _port = port;
-        Hedging = new HedgePolicy(environment.HedgeAfterMilliseconds / 10);
+        _probes = new SlowReplicaProbes(environment.Ranking, SendProbe);
+        Hedging = new HedgePolicy(environment.HedgeFloorMilliseconds);
         Operations = new ActiveOperations(this, poolLimit: environment.RequestLimit);
         Spans = new CoordinatorSpans(environment.Meters.Tracer);
     }
@@ -68,7 +69,7 @@ internal sealed class Coordinator : IRegisterPort
             if (value?.Epoch != _ring?.Epoch) RingAdoptedAt = Now;
             _ring = value;
             if (value is null) return;
-            if (_registers is null) _registers = new RegisterCoordinator(Environment.Registers, this, value);
+            if (_registers is null) _registers = new RegisterCoordinator(Environment.CreateRegisterEnvironment(), this, value);
             else _registers.Ring = value;
             foreach (var operation in Operations.InFlight.ToList()) operation.UseRing(value);
         }
@@ -112,7 +113,7 @@ internal sealed class Coordinator : IRegisterPort
     /// <summary>Hedges a few reads sooner than <see cref="HedgeAfterMilliseconds"/>.</summary>
     public HedgePolicy Hedging { get; }
 
-    public ReplicaSpeeds Speeds { get; } = new();
+    public PeerRanking Ranking => Environment.Ranking;
 
     /// <summary>Monotonic milliseconds.</summary>
     public long Now => Monotonic.Milliseconds(Environment.Time);
@@ -169,6 +170,7 @@ internal sealed class Coordinator : IRegisterPort
         };
         Count++;
         Begin(operation);
+        _probes.SendIfDue(request, Ring, Now);
         Operations.Recycle();
     }
 
@@ -205,11 +207,7 @@ internal sealed class Coordinator : IRegisterPort
     public void OnPeerLost(ReplicaId replica)
     {
         _registers?.OnPeerLost(replica);
-        foreach (var (number, probe) in _probes)
-        {
-            if (probe.Replica == replica) _probes.Remove(number);
-        }
-
+        _probes.OnPeerLost(replica);
         List<ulong> failing = [];
         foreach (var (number, pending) in _pending)
         {
@@ -227,8 +225,8 @@ internal sealed class Coordinator : IRegisterPort
         var now = Now;
         _registers?.Sweep();
         if (!_lost.IsEmpty) FailLost(_lost.TakeBatch());
-        foreach (var sample in _samples.Expire(now - Environment.QuietAfterMilliseconds)) Environment.PeerQuiet(sample.Replica);
-        foreach (var read in Speeds.Overtaken.Expire(now - AwaitedResponses.LaggingMilliseconds)) RecordLatency(read.Replica, read.SentAt);
+        foreach (var sample in _samples.Expire(now - Environment.QuietAfterMilliseconds)) Environment.ReportQuietPeer(sample.Replica);
+        Ranking.Sweep();
         Operations.FindDue(now, _due);
         foreach (var operation in _due)
         {
@@ -268,7 +266,7 @@ internal sealed class Coordinator : IRegisterPort
         }
         else
         {
-            if (reply is ReplicaRecord) RecordLatency(pending.Replica, pending.SentAt);
+            if (reply is ReplicaRecord) Ranking.RecordLatency(pending.Replica, Now - pending.SentAt);
             RecordDelay(pending);
             if (isLast) pending.Operation.PendingRequests.Remove(number);
             pending.Operation.OnResponse(number, pending.Replica, reply);
@@ -278,8 +276,8 @@ internal sealed class Coordinator : IRegisterPort
     /// <summary>Handles the response to a probe or a read repair, and ignores the response to a canceled request.</summary>
     private void OnBackgroundResponse(ulong number, ReplicaReply reply)
     {
-        if (_probes.Remove(number, out var probe) && reply is ReplicaRecord) RecordLatency(probe.Replica, probe.SentAt);
-        if (Speeds.Overtaken.TryRemove(number, out var read) && reply is ReplicaRecord) RecordLatency(read.Replica, read.SentAt);
+        _probes.OnResponse(number, reply, Now);
+        Ranking.OnLateResponse(ReadSender.Coordinator, number, reply);
         if (_repairs.Remove(number, out var repair) && reply is ReplicaRefusal { Reason: RefusalReason.StalePurge } stale)
             Environment.AdoptPurge(repair.Token, stale.PurgeNumber);
     }
@@ -345,22 +343,11 @@ internal sealed class Coordinator : IRegisterPort
         return number;
     }
 
-    /// <summary>Sends a background read to a slow replica, if it is due to be measured again.</summary>
-    internal void Probe(ReplicaId replica, ReadOnlyMemory<byte> key)
+    private ulong SendProbe(ReplicaId replica, ReplicaRead read)
     {
-        if (!Speeds.IsProbeDue(replica, Now)) return;
-        foreach (var (old, probe) in _probes)
-        {
-            if (probe.Replica != replica) continue;
-            // The previous probe is still pending, so count its age as the latency.
-            RecordLatency(replica, probe.SentAt);
-            _probes.Remove(old);
-            break;
-        }
-
         var number = NewNumber();
-        _probes.Add(number, (replica, Now));
-        _port.Send(replica, number, new ReplicaRead(key.ToArray()), Now + 60_000, Ring?.Epoch ?? 0);
+        _port.Send(replica, number, read, Now + ProbeMilliseconds, Ring!.Epoch);
+        return number;
     }
 
     /// <summary>A replica delays a request only until the client has its response.</summary>
@@ -370,19 +357,14 @@ internal sealed class Coordinator : IRegisterPort
             Environment.Meters.Delays.Record(DelayKind.Replica, pending.Request, Now - pending.SentAt, pending.Replica);
     }
 
-    private void RecordLatency(ReplicaId replica, long sentAt)
-    {
-        if (Speeds.RecordLatency(replica, Now - sentAt)) Environment.SpeedChanged(Speeds.Slow);
-    }
-
     /// <summary>A read has ended without this request. It must still be measured, or a slow replica would never be detected.</summary>
     private void OnOvertaken(ulong number, in PendingReplicaRequest pending)
     {
         var age = Now - pending.SentAt;
         if (age >= Environment.HedgeAfterMilliseconds && age >= ReplicaSpeeds.MinimumSlowMilliseconds)
-            RecordLatency(pending.Replica, pending.SentAt);
+            Ranking.RecordLatency(pending.Replica, age);
         else if (age >= Hedging.DelayMilliseconds)
-            Speeds.Overtaken.TryAdd(pending.Replica, number, pending.SentAt);
+            Ranking.OnOvertaken(pending.Replica, ReadSender.Coordinator, number, pending.SentAt);
     }
 
     /// <summary>Forgets an operation's pending requests, so that their responses are ignored. The replicas still execute them.</summary>
@@ -392,7 +374,7 @@ internal sealed class Coordinator : IRegisterPort
         {
             if (!_pending.Remove(number, out var pending)) continue;
             RecordDelay(pending);
-            if (operation is ReadOperation) OnOvertaken(number, pending);
+            if (operation is ReadOperation or AgreedReadOperation && pending.Request is ReplicaRead) OnOvertaken(number, pending);
         }
 
         operation.PendingRequests.Clear();

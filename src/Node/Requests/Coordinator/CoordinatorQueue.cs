@@ -2,44 +2,56 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Starts requests at a <see cref="Coordinator"/>, and makes those with large rows wait. Not thread-safe.</summary>
-/// <remarks>A request passes the <see cref="SiblingPacer"/> and then the <see cref="LargeReadWindow"/>. Most wait in neither.</remarks>
-internal sealed class CoordinatorQueue
+/// <summary>Owns a <see cref="Node.Coordinator"/>, and makes its requests with large rows wait. Not thread-safe.</summary>
+/// <remarks>
+/// A request passes the <see cref="SiblingPacer"/> and then the <see cref="LargeReadWindow"/>. Most wait in neither. The queue is the
+/// coordinator's port, so that it sees every message that ends a wait.
+/// </remarks>
+internal sealed class CoordinatorQueue : ICoordinatorPort
 {
     private readonly Coordinator _coordinator;
+    private readonly IRequestHost _host;
     private readonly ICoordinatorPort _port;
     private readonly Admission _admission;
-    private readonly Func<RowId, int?> _localBytesOf;
     private readonly SiblingPacer _pacer;
     private readonly LargeReadWindow _largeReads;
+
+    /// <summary>The requests that have no response yet, by ticket. Admission control bounds them.</summary>
+    private readonly Dictionary<ulong, IProtocolMessage> _requests = [];
 
     /// <summary>The ticket of the large read that is starting; otherwise null.</summary>
     private ulong? _startingRead;
 
-    /// <param name="coordinator">Runs the requests.</param>
-    /// <param name="port">Responds to rejected requests.</param>
-    /// <param name="admission">The node's requests in flight, which include the first ones that wait here for a key.</param>
-    /// <param name="localBytesOf">Estimates the size of a row in the local store; null if it is unknown.</param>
-    /// <param name="rate">The rate of keys with many siblings.</param>
-    /// <param name="largeReadBytes">The limit of the <see cref="LargeReadWindow"/>.</param>
-    public CoordinatorQueue(
-        Coordinator coordinator, ICoordinatorPort port, Admission admission, Func<RowId, int?> localBytesOf, SpareRate rate,
-        long largeReadBytes)
+    public CoordinatorQueue(RequestSettings settings, IRequestHost host, ICoordinatorPort port)
     {
-        _coordinator = coordinator;
+        _host = host;
         _port = port;
-        _admission = admission;
-        _localBytesOf = localBytesOf;
-        _pacer = new SiblingPacer(EstimateBytes, rate, coordinator.Environment.RequestLimit);
-        _largeReads = new LargeReadWindow(largeReadBytes, coordinator.Environment.RequestLimit);
+        _admission = host.Admission;
+        _coordinator = new Coordinator(new CoordinatorEnvironment(settings, host), this);
+        _pacer = new SiblingPacer(EstimateBytes, new SpareRate(() => host.BusyTime), settings.RequestLimit);
+        _largeReads = new LargeReadWindow(settings.LargeReadBytes, settings.RequestLimit);
+    }
+
+    /// <summary>Client requests, responses and sweeps must reach it through this queue.</summary>
+    public Coordinator Coordinator => _coordinator;
+
+    /// <inheritdoc cref="Coordinator.Ring"/>
+    public Ring? Ring
+    {
+        get => _coordinator.Ring;
+        set => _coordinator.Ring = value;
     }
 
     /// <summary>True if requests wait for time to pass.</summary>
     public bool HasPacedRequests => _pacer.HasWaiting;
 
+    /// <summary>True if <see cref="Sweep"/> has nothing to do.</summary>
+    public bool IsIdle => _coordinator.IsIdle && !HasPacedRequests;
+
     /// <inheritdoc cref="Coordinator.Start"/>
     public void Add(ulong ticket, IProtocolMessage request, long deadline)
     {
+        _requests.Add(ticket, request);
         var mayAddSibling = request is WriteRequest write && _coordinator.Ring is { } ring && MayAddSibling(write, ring);
         if ((mayAddSibling || _pacer.HasKeys) && request is ClientRequest single)
         {
@@ -63,21 +75,35 @@ internal sealed class CoordinatorQueue
         }
     }
 
-    public void Sweep() => _pacer.Sweep(_coordinator.Now);
-
-    /// <summary>The coordinator has sent a request to a replica.</summary>
-    public void OnSent(ulong number)
+    /// <inheritdoc cref="Coordinator.Sweep"/>
+    public void Sweep()
     {
-        if (_startingRead is { } ticket) _largeReads.OnSent(ticket, number);
+        _coordinator.Sweep();
+        _pacer.Sweep(_coordinator.Now);
     }
 
-    public void OnReplicaResponse(ulong number, ReplicaReply reply) => _largeReads.OnResponse(number, reply);
+    /// <inheritdoc cref="Coordinator.OnResponse"/>
+    public void OnResponse(ulong number, ReplicaReply reply)
+    {
+        _largeReads.OnResponse(number, reply);
+        _coordinator.OnResponse(number, reply);
+    }
 
-    /// <summary>Returns the response for a client, marked if its key is paced.</summary>
-    public ClientReply OnAnswered(ulong ticket, IProtocolMessage request, ClientReply reply)
+    void ICoordinatorPort.Send(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch)
+    {
+        if (_startingRead is { } ticket) _largeReads.OnSent(ticket, number);
+        _port.Send(replica, number, request, deadline, ringEpoch);
+    }
+
+    bool ICoordinatorPort.TryReadCached(RowId row, long ringEpoch, out CachedRecord record) =>
+        _port.TryReadCached(row, ringEpoch, out record);
+
+    /// <inheritdoc/>
+    public void Reply(ulong ticket, ClientReply reply)
     {
         _largeReads.OnAnswered(ticket);
-        return _pacer.OnResponse(ticket, request, reply, _coordinator.Now);
+        if (_requests.Remove(ticket, out var request)) reply = _pacer.OnResponse(ticket, request, reply, _coordinator.Now);
+        _port.Reply(ticket, reply);
     }
 
     private static bool MayAddSibling(WriteRequest write, Ring ring)
@@ -102,7 +128,7 @@ internal sealed class CoordinatorQueue
         var now = _coordinator.Now;
         while (_pacer.TryTake(now, out var paced)) StartUnlessLarge(paced.Ticket, paced.Request, paced.Deadline);
         var isNodeFull = _admission.Count >= _admission.Limit * 3 / 4;
-        while (_pacer.TryShed(now, isNodeFull, out var excess)) _port.Reply(excess.Ticket, Overloaded.Of(OverloadReason.HotKey));
+        while (_pacer.TryShed(now, isNodeFull, out var excess)) Reply(excess.Ticket, Overloaded.Of(OverloadReason.HotKey));
     }
 
     private void StartUnlessLarge(ulong ticket, IProtocolMessage request, long deadline)
@@ -116,7 +142,7 @@ internal sealed class CoordinatorQueue
         }
 
         var large = new LargeRead(ticket, request, deadline, bytes) { UnpacedKey = estimate is null ? null : UnpacedKeyOf(request) };
-        if (!_largeReads.TryEnqueue(large)) _port.Reply(ticket, Overloaded.Of(OverloadReason.Reads));
+        if (!_largeReads.TryEnqueue(large)) Reply(ticket, Overloaded.Of(OverloadReason.Reads));
     }
 
     private Token? UnpacedKeyOf(IProtocolMessage request)
@@ -131,7 +157,7 @@ internal sealed class CoordinatorQueue
     {
         var environment = _coordinator.Environment;
         var isOwner = _coordinator.Ring is { } ring && ring.OwnerIdsOf(ring.PartitionOf(row.Token)).Contains(environment.Self);
-        var bytes = isOwner ? _localBytesOf(row) : null;
+        var bytes = isOwner ? _host.EstimateBytes(row) : null;
         return bytes == 0 && environment.IsCatchingUp(row.Token) ? null : bytes;
     }
 }

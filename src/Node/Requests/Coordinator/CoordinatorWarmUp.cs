@@ -20,22 +20,23 @@ internal sealed class CoordinatorWarmUp : ICoordinatorPort, IEpochs
     /// <summary>The replica that no longer responds, if any.</summary>
     private ReplicaId? _lost;
 
-    private CoordinatorWarmUp(Ring ring, ReplicaId owner, TimeProvider time)
+    private CoordinatorWarmUp(Ring ring, ReplicaId owner, RequestSettings settings, TimeProvider time)
     {
-        var environment = new CoordinatorEnvironment(
-            owner, IsReachable: _ => true, IsCatchingUp: _ => false, time, Admission.LargeBytes, RequestLimit: 4, TimeoutMilliseconds);
+        // Compiling can take longer than the usual delays.
+        var patient = settings with { ValueBytesLimit = Admission.LargeBytes, HedgeAfterMilliseconds = TimeoutMilliseconds };
+        var environment = new CoordinatorEnvironment(patient, new WarmUpHost(owner, ring, time));
         _coordinator = new Coordinator(environment, this) { Ring = ring };
         _merge = new RecordMerge(owner, this, new HybridLogicalClock(time));
     }
 
     /// <summary>Returns the responses to a put, a get, and the same again while a replica fails; none if every key is strong.</summary>
-    public static IReadOnlyList<ClientReply> Run(Ring ring, TimeProvider time)
+    public static IReadOnlyList<ClientReply> Run(Ring ring, RequestSettings settings, TimeProvider time)
     {
         var key = "warm-up"u8.ToArray();
         if (ring.Conflicts.IsStrong(key)) return [];
 
         var owners = ring.OwnerIdsOf(ring.PartitionOf(Token.Of(key)));
-        var warmUp = new CoordinatorWarmUp(ring, owners[0], time);
+        var warmUp = new CoordinatorWarmUp(ring, owners[0], settings, time);
         var ids = new WriteIdSource();
         var put = new Put(key, new byte[1_024]);
         var written = warmUp.Execute(put with { WriteId = ids.Next() });

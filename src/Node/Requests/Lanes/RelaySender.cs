@@ -4,16 +4,15 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>What a <see cref="RelaySender"/> needs from its node.</summary>
-/// <param name="Self">This node.</param>
+/// <param name="Peers">The members and their state.</param>
+/// <param name="Ranking">Chooses the relays, and learns of those that stall.</param>
 /// <param name="Time">The clock, for deadlines.</param>
-/// <param name="Ring">Returns the node's newest ring.</param>
-/// <param name="IsUsable">Whether a member is reachable, and supports <see cref="NodeFeature.Relays"/>.</param>
 /// <param name="PatienceMilliseconds">How long a relayed write may make no progress before it is sent directly.</param>
-internal sealed record RelayEnvironment(
-    ReplicaId Self, TimeProvider Time, Func<Ring?> Ring, Func<ReplicaId, bool> IsUsable, long PatienceMilliseconds)
+internal sealed record RelayEnvironment(IPeerView Peers, PeerRanking Ranking, TimeProvider Time, long PatienceMilliseconds)
 {
-    /// <summary>Whether a member has just stopped responding.</summary>
-    public Func<ReplicaId, bool> IsSilent { get; init; } = _ => false;
+    public ReplicaId Self => Peers.Self;
+
+    public bool IsUsable(ReplicaId member) => Peers.IsReachable(member) && Peers.Supports(member, NodeFeature.Relays);
 }
 
 /// <summary>
@@ -36,9 +35,6 @@ internal sealed class RelaySender(RelayEnvironment environment, Action<ReplicaId
     private const int ResendShare = 10;
 
     private const long ResendBurstBytes = 2 * 1024 * 1024;
-
-    /// <summary>Long enough for the failure detector to reach its verdict.</summary>
-    private const long AvoidMilliseconds = 5_000;
 
     /// <summary>An upper bound for the encoding of a row, apart from its key and record.</summary>
     private const int RowOverheadBytes = 16;
@@ -63,7 +59,8 @@ internal sealed class RelaySender(RelayEnvironment environment, Action<ReplicaId
     /// <summary>Holds a request until the next <see cref="Flush"/> if it may be relayed. Otherwise the caller must send it.</summary>
     public bool TryDefer(ReplicaId replica, in LaneWork work)
     {
-        if (environment.Ring() is not { DataCenters.Length: > 1 } ring || BytesOf(work.Request) is not <= Record.MaximumBytes) return false;
+        if (environment.Peers.Ring is not { DataCenters.Length: > 1 } ring) return false;
+        if (BytesOf(work.Request) is not <= Record.MaximumBytes) return false;
         var dataCenter = ring.DataCenterOf(replica);
         if (dataCenter == ring.DataCenterOf(environment.Self) || !environment.IsUsable(replica)) return false;
 
@@ -141,7 +138,7 @@ internal sealed class RelaySender(RelayEnvironment environment, Action<ReplicaId
         foreach (var recipient in _deferred)
         {
             if (recipient.DataCenter != dataCenter) continue;
-            var usableAt = environment.IsSilent(recipient.Replica) ? long.MaxValue : Math.Max(now, PeerOf(recipient.Replica).AvoidedUntil);
+            var usableAt = environment.Ranking.UsableAt(recipient.Replica, now);
             if (best is not null && usableAt >= bestUsableAt) continue;
             best = recipient;
             bestUsableAt = usableAt;
@@ -188,7 +185,7 @@ internal sealed class RelaySender(RelayEnvironment environment, Action<ReplicaId
     private void OnRelayResponse(Write write, IProtocolMessage response)
     {
         // An overloaded relay may or may not have passed the write on, so its targets get the usual time.
-        if (response is ReplicaRefusal { Reason: RefusalReason.Overloaded }) Avoid(write.Relay);
+        if (response is ReplicaRefusal { Reason: RefusalReason.Overloaded }) environment.Ranking.OnLagged(write.Relay.Id);
         else if (response is ReplicaRefusal { Reason: RefusalReason.Unreachable }) Bypass(write);
     }
 
@@ -201,10 +198,10 @@ internal sealed class RelaySender(RelayEnvironment environment, Action<ReplicaId
 
     private void OnStalled(Write write)
     {
-        if (write.FirstResponseAt is null) Avoid(write.Relay);
+        if (write.FirstResponseAt is null) environment.Ranking.OnLagged(write.Relay.Id);
         foreach (var target in write.Targets.Where(IsAwaited))
         {
-            if (write.FirstResponseAt is not null) Avoid(PeerOf(target.Replica));
+            if (write.FirstResponseAt is not null) environment.Ranking.OnLagged(target.Replica);
             if (_resendBudgetBytes <= 0) continue;
             _resendBudgetBytes -= write.Bytes;
             SendDirectly(write, target);
@@ -227,23 +224,19 @@ internal sealed class RelaySender(RelayEnvironment environment, Action<ReplicaId
         foreach (var target in write.Targets) _inFlight.Remove(target.Number);
     }
 
-    private void Avoid(Peer peer) => peer.AvoidedUntil = Now + AvoidMilliseconds;
-
     private Peer PeerOf(ReplicaId replica)
     {
         if (!_peers.TryGetValue(replica, out var peer)) _peers.Add(replica, peer = new Peer(replica));
         return peer;
     }
 
-    /// <summary>A member of another data center. The times are monotonic milliseconds.</summary>
+    /// <summary>A member of another data center.</summary>
     private sealed class Peer(ReplicaId id)
     {
         public ReplicaId Id => id;
 
-        /// <summary>The latest response to a write that this member has relayed, from any replica.</summary>
+        /// <summary>The latest response to a write that this member has relayed, from any replica, in monotonic milliseconds.</summary>
         public long HeardAt { get; set; } = long.MinValue;
-
-        public long AvoidedUntil { get; set; } = long.MinValue;
     }
 
     /// <param name="work">The request as the relay would have received it directly.</param>

@@ -19,6 +19,8 @@ internal sealed class RedisLink(NodeContext node, PeerTable peers, ReplicaLink r
 
     public ReplicaId Self => node.Self;
 
+    public PeerRanking Ranking => peers.RankingOf(loop: 0);
+
     /// <summary>True if this node has received a frame from every peer that has a broker, so that they can all reach it.</summary>
     public bool IsReachedByAll => node.Ring is { } ring && ring.Members.All(member =>
         member.ReplicaId == Self

@@ -149,7 +149,7 @@ internal sealed class NodeLifecycle
         LeaveDrain.Use(ring);
         _context.Ring = ring;
         if (before is not null) _context.Events.Add(before, ring);
-        else WarmUp = Task.Run(() => CoordinatorWarmUp.Run(ring, _context.Time));
+        else WarmUp = Task.Run(() => CoordinatorWarmUp.Run(ring, RequestSettings.Of(_context.Settings, _disk.Memory, 1), _context.Time));
         var local = others.Where(member => ring.DataCenterOf(member) == ring.DataCenterOf(_context.Self));
         _disk.Identity.Use(others, ring.DataCenters.Length > 1 ? local : null);
         ServeIfConfirmed();

@@ -20,19 +20,8 @@ internal sealed class ReplicaSender(RequestPath path, ReplicaId self, IActorRef 
     private RelaySender? _relays;
 
     /// <summary>Sends each write to another data center only once. The actor must pass its events to the result.</summary>
-    /// <param name="node">This node.</param>
-    /// <param name="peers">The state of the other nodes.</param>
-    /// <param name="patience">See <see cref="RelayEnvironment.PatienceMilliseconds"/>.</param>
-    public RelaySender UseRelays(NodeContext node, PeerTable peers, TimeSpan patience)
-    {
-        var environment = new RelayEnvironment(self, node.Time, () => node.Ring, IsUsable, (long)patience.TotalMilliseconds)
-        {
-            IsSilent = peers.IsSilent,
-        };
-        return _relays = new RelaySender(environment, SendDirectly);
-
-        bool IsUsable(ReplicaId member) => peers.IsReachable(member) && peers.Features.Knows(member, NodeFeature.Relays);
-    }
+    /// <param name="create">Creates the relays, given a way to send a request directly.</param>
+    public RelaySender UseRelays(Func<Action<ReplicaId, LaneWork>, RelaySender> create) => _relays = create(SendDirectly);
 
     /// <summary>Queues a request until the next <see cref="Flush"/>.</summary>
     /// <param name="replica">The target replica; the local replica for this node's stores.</param>

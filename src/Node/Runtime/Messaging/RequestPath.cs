@@ -19,6 +19,9 @@ internal sealed class RequestPath
     public Routers Routers { get => field ?? throw new InvalidOperationException("There are no routers."); set; }
 
     /// <summary>One for each event loop.</summary>
+    public ImmutableArray<RequestPipeline> Pipelines { get; set; } = [];
+
+    /// <summary>One for each event loop.</summary>
     public ImmutableArray<IActorRef> Coordinators { get; set; } = [];
 
     public int LoopCount => Coordinators.Length;

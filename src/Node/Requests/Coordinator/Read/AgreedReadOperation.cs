@@ -118,7 +118,9 @@ internal sealed class AgreedReadOperation(Coordinator coordinator, ulong ticket,
         {
             bool IsShort() => group.Count(owner => _counted.Contains(owner) || (!_isHedged && _pending.Contains(owner))) < group.Required;
             if (!IsShort()) continue;
-            foreach (var owner in group.Owners.OrderBy(owner => owner == Environment.Self ? 0 : Environment.IsBehind(owner) ? 2 : 1))
+            var owners = group.Owners.ToArray();
+            Coordinator.Ranking.Order(Ring, owners);
+            foreach (var owner in owners)
             {
                 if (IsShort()) Read(owner);
             }

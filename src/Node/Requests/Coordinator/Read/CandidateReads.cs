@@ -92,7 +92,8 @@ internal sealed class CandidateReads(
     {
         var partition = ring.PartitionOf(Token.Of(key.Span));
         Span<ReplicaId> owners = stackalloc ReplicaId[ring.OwnersOf(partition).Length];
-        QuorumRead.OrderOwners(ring, partition, _localDataCenter, coordinator.Environment, coordinator.Speeds, owners);
+        ring.OwnerIdsOf(partition).CopyTo(owners);
+        coordinator.Ranking.Order(ring, owners);
         var requirement = ring.RequirementOf(partition, level, ring.Document.ReadQuorum, _localDataCenter);
         var read = new KeyRead(key, requirement, new ReadTally(fallbacks: () => []).Reset(owners, requirement, VersionVector.Empty));
         _window.Enqueue(read);

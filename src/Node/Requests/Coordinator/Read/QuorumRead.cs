@@ -6,7 +6,7 @@ namespace AkkaKv.Node;
 /// <remarks>
 /// The local replica is read first, then those in the same data center, then the rest. Remote replicas receive the hash of the local record
 /// and return their own record only if it differs (a digest read). A consistently slow replica is read last, even the local one
-/// (<see cref="ReplicaSpeeds"/>).
+/// (<see cref="PeerRanking"/>).
 /// </remarks>
 internal sealed class QuorumRead
 {
@@ -75,7 +75,8 @@ internal sealed class QuorumRead
         var self = _coordinator.Environment.Self;
         var (partition, localDataCenter) = (ring.PartitionOf(row.Token), ring.DataCenterOf(self));
         Span<ReplicaId> owners = stackalloc ReplicaId[ring.OwnersOf(partition).Length];
-        OrderOwners(ring, partition, localDataCenter, _coordinator.Environment, _coordinator.Speeds, owners);
+        ring.OwnerIdsOf(partition).CopyTo(owners);
+        _coordinator.Ranking.Order(ring, owners);
         _requirement = ring.RequirementOf(partition, level, defaultQuorum ?? ring.Document.ReadQuorum, localDataCenter);
         _tally.Reset(owners, _requirement, floor, ring.Conflicts.Of(row.Key.Span), isStrict, mayDegrade);
         (_ring, _row, _selfIfFirst) = (ring, row, owners[0] == self ? self : null);
@@ -93,11 +94,6 @@ internal sealed class QuorumRead
             _waitingForHash = Next();
             if (_coordinator.TryReadCached(_operation, row, out var cached)) OnRecord(self, cached.Hash, cached.Record, cached.PurgeNumber);
             else Send(self);
-        }
-
-        foreach (var owner in owners)
-        {
-            if (_coordinator.Speeds.IsSlow(owner)) _coordinator.Probe(owner, row.Key);
         }
     }
 
@@ -163,35 +159,6 @@ internal sealed class QuorumRead
     public RequestFailure NotEnough() => _requirement.NotEnough(_tally.Weakest);
 
     public RequestFailure TimedOut() => _requirement.TimedOut(_tally.Weakest);
-
-    /// <summary>
-    /// Orders the owners: the local replica, the local data center, other data centers, slow replicas, unreachable replicas. Within a data
-    /// center, replicas that are catching up or owe an overtaken response come last.
-    /// </summary>
-    public static void OrderOwners(
-        Ring ring, int partition, string localDataCenter, CoordinatorEnvironment environment, ReplicaSpeeds speeds, Span<ReplicaId> order)
-    {
-        var owners = ring.OwnersOf(partition);
-        Span<int> ranks = stackalloc int[owners.Length];
-        for (var slot = 0; slot < owners.Length; slot++)
-        {
-            // A stable insertion sort: there are only a few owners, and those of equal rank keep the ring's order.
-            var owner = owners[slot];
-            var (id, rank) = (owner.ReplicaId, 0);
-            if (id != environment.Self)
-            {
-                rank = ring.DataCenterOf(owner) == localDataCenter ? 2 : 4;
-                if (environment.IsBehind(id)) rank++;
-                if (!environment.IsReachable(id)) rank += 16;
-            }
-
-            if (speeds.IsSlow(id)) rank += 4;
-            else if (speeds.Overtaken.Contains(id)) rank = Math.Max(rank, 2) | 1;
-            var at = slot;
-            for (; at > 0 && ranks[at - 1] > rank; at--) (order[at], ranks[at]) = (order[at - 1], ranks[at - 1]);
-            (order[at], ranks[at]) = (id, rank);
-        }
-    }
 
     private IEnumerable<(ReplicaId Node, string DataCenter)> Fallbacks() =>
         _ring.FallbacksOf(_ring.PartitionOf(_row.Token), _ring.DataCenterOf(_coordinator.Environment.Self))

@@ -14,12 +14,14 @@ internal sealed class ScanOperation : Operation
 
     private readonly Scan _request;
     private readonly List<ImmutableArray<ReplicaRow>> _pages = [];
+
+    /// <summary>The owners that have not responded yet, in the order in which they were asked.</summary>
+    private readonly List<ReplicaId> _waiting = [];
     private ulong _purgeNumber = ulong.MaxValue;
     private Queue<ReplicaId> _candidates = new();
     private ReadOnlyMemory<byte> _from;
     private ReadOnlyMemory<byte> _until;
     private int _partition;
-    private int _waiting;
     private int _hedges;
     private long _sentAt;
 
@@ -60,9 +62,9 @@ internal sealed class ScanOperation : Operation
         _partition = Ring.PartitionOf(token);
         _from = _request.Cursor.IsEmpty ? RowKey.First(token) : _request.Cursor;
         _until = IsLastPartition ? RowKey.End : RowKey.First(Ring.StartOf(_partition + 1));
-        _candidates = new Queue<ReplicaId>(Ring.OwnersIn(_partition, LocalDataCenter).Select(owner => owner.ReplicaId)
-            .OrderByDescending(owner => owner == Coordinator.Environment.Self)
-            .ThenByDescending(Coordinator.Environment.IsReachable));
+        var owners = Ring.OwnersIn(_partition, LocalDataCenter).Select(owner => owner.ReplicaId).ToArray();
+        Coordinator.Ranking.Order(Ring, owners);
+        _candidates = new Queue<ReplicaId>(owners);
         SendNext();
     }
 
@@ -70,7 +72,8 @@ internal sealed class ScanOperation : Operation
 
     public override void OnResponse(ulong number, ReplicaId from, ReplicaReply reply)
     {
-        _waiting--;
+        var askedEarlier = _waiting.IndexOf(from);
+        _waiting.Remove(from);
         if (reply is ReplicaRows rows)
         {
             _pages.Add(rows.Rows);
@@ -82,15 +85,24 @@ internal sealed class ScanOperation : Operation
             }
         }
 
-        if (_pages.Count >= Required) RespondWithPage();
-        else SendNext();
+        if (_pages.Count < Required)
+        {
+            SendNext();
+            return;
+        }
+
+        // An owner that a hedge has overtaken would delay the next page too.
+        foreach (var overtaken in _waiting.Take(askedEarlier)) Coordinator.Ranking.OnLagged(overtaken);
+        RespondWithPage();
     }
 
     protected override void OnRingChanged()
     {
         Coordinator.CancelRequests(this);
         _pages.Clear();
-        (_waiting, _hedges, _completeTo) = (0, 0, null);
+        _waiting.Clear();
+        _hedges = 0;
+        _completeTo = null;
         Begin();
     }
 
@@ -105,9 +117,9 @@ internal sealed class ScanOperation : Operation
 
     private void SendNext()
     {
-        while (_pages.Count + _waiting < Required + _hedges && _candidates.TryDequeue(out var candidate))
+        while (_pages.Count + _waiting.Count < Required + _hedges && _candidates.TryDequeue(out var candidate))
         {
-            _waiting++;
+            _waiting.Add(candidate);
             _sentAt = Coordinator.Now;
             Coordinator.Send(this, candidate, new ReplicaScan(_from, _until, _request.Limit, PageBytes)
             {
@@ -116,7 +128,7 @@ internal sealed class ScanOperation : Operation
             });
         }
 
-        if (_pages.Count + _waiting < Required) RespondAndEnd(new NotEnoughReplicas(Required, _pages.Count + _waiting));
+        if (_pages.Count + _waiting.Count < Required) RespondAndEnd(new NotEnoughReplicas(Required, _pages.Count + _waiting.Count));
     }
 
     private void RespondWithPage()

@@ -3,11 +3,11 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>Chooses the node for a routed request's next attempt: by <see cref="Routing"/>, but around slow and starting nodes.</summary>
-/// <remarks>Not thread-safe.</remarks>
+/// <remarks>It remembers nothing about peers, but asks the <see cref="PeerRanking"/>. Not thread-safe.</remarks>
 internal sealed class CoordinatorSelector<TClient>
 {
     private readonly RequestRouterEnvironment _environment;
-    private readonly SilenceDetector<ReplicaId> _silence;
+    private readonly PeerRanking _ranking;
     private readonly Func<ReplicaId, bool> _isEligible;
     private readonly Func<ReplicaId, bool> _isResponsive;
     private readonly Func<ReplicaId, bool> _isWarm;
@@ -17,17 +17,14 @@ internal sealed class CoordinatorSelector<TClient>
     private Ring _ring = null!;
     private bool _staysLocal;
 
-    public CoordinatorSelector(RequestRouterEnvironment environment, SilenceDetector<ReplicaId> silence)
+    public CoordinatorSelector(RequestRouterEnvironment environment)
     {
         _environment = environment;
-        _silence = silence;
+        _ranking = environment.Ranking;
         _isEligible = IsEligible;
         _isResponsive = replica => IsEligible(replica) && !IsAvoided(replica);
         _isWarm = replica => _isResponsive(replica) && !IsStarting(replica);
     }
-
-    /// <summary>The reads that a hedge has overtaken. Further reads prefer other coordinators until these are answered.</summary>
-    public AwaitedResponses Overtaken { get; } = new();
 
     /// <summary>Null if no node is left to try.</summary>
     public ReplicaId? Select(RoutedRequest<TClient> routed, Ring ring)
@@ -47,7 +44,7 @@ internal sealed class CoordinatorSelector<TClient>
         // owners, so after a few have failed the next would fail too.
         var isOwnersOnly = routed.Failure is Overloaded || routed.Tried?.Count > 2 * ring.Document.Replicas;
         if (First(_isEligible, isOwnersOnly) is not { } replica) return null;
-        if (IsAvoided(replica) && First(_isResponsive) is { } other && (_silence.IsSilent(replica) || AreNeighbors(replica, other)))
+        if (IsAvoided(replica) && First(_isResponsive) is { } other && (_ranking.IsSilent(replica) || AreNeighbors(replica, other)))
             replica = other;
         return IsStarting(replica) && First(_isWarm) is { } warm && AreNeighbors(replica, warm) ? warm : replica;
     }
@@ -83,7 +80,7 @@ internal sealed class CoordinatorSelector<TClient>
     }
 
     private ReplicaId? First(Func<ReplicaId, bool> isSuitable, bool isOwnersOnly = true) => Routing.SelectCoordinator(
-        _ring, _routed.Token, _routed.Request, _environment.Self, isSuitable, _environment.IsBehind, isOwnersOnly);
+        _ring, _routed.Token, _routed.Request, _environment.Self, isSuitable, _environment.LacksWrites, isOwnersOnly);
 
     private bool IsEligible(ReplicaId replica) =>
         (_routed.Request is WriteRequest or StepVector ? _environment.IsReachable(replica) : _environment.IsReadable(replica))
@@ -91,11 +88,11 @@ internal sealed class CoordinatorSelector<TClient>
         && (!_staysLocal || AreNeighbors(_environment.Self, replica));
 
     private bool IsAvoided(ReplicaId replica) =>
-        _silence.IsSilent(replica) || (Overtaken.Contains(replica) && _routed.IsOrdinaryRead(_ring));
+        _ranking.IsSilent(replica) || (_ranking.OwesResponse(replica) && _routed.IsOrdinaryRead(_ring));
 
     /// <summary>Nodes do not agree on when a key returns to a peer, so the coordinators of a strong key would compete.</summary>
     private bool IsStarting(ReplicaId replica) =>
-        _routed.Request is ClientRequest request && _environment.IsStarting(replica, _routed.Token, request is Get)
+        _routed.Request is ClientRequest request && _ranking.IsStarting(replica, _routed.Token, request is Get)
         && !_ring.Conflicts.IsStrong(request.Key.Span);
 
     /// <summary>A read does not leave a data center only to be faster: a local quorum elsewhere could miss its client's writes.</summary>

@@ -17,7 +17,7 @@ internal sealed class RequestEntry(RequestRouterEnvironment environment)
     /// <param name="ring">Null only while the node is not ready.</param>
     public RequestFailure? Validate(IProtocolMessage request, Ring? ring) =>
         RequestCheck.Validate(request, environment.ValueBytesLimit)
-        ?? environment.CheckReadiness()
+        ?? environment.WhyNotReady(ring)
         ?? RequestCheck.ValidateQuorum(request, ring!, ring!.DataCenterOf(environment.Self))
         ?? RequestCheck.ValidateRule(request, ring)
         ?? RequestCheck.ValidateFeatures(request, environment.AllNodesSupport)
@@ -38,7 +38,9 @@ internal sealed class RequestEntry(RequestRouterEnvironment environment)
         // The router looks for a coordinator that reaches more owners.
         var (token, self) = (Routing.TokenOf(request)!.Value, environment.Self);
         if (request is Get && !SloppyReads.HasOwnerQuorum(ring, token, self, environment.IsReachable)) return null;
-        return Routing.SelectCoordinator(ring, token, request, self, environment.IsReachable, environment.IsBehind) == self ? token : null;
+        return Routing.SelectCoordinator(ring, token, request, self, environment.IsReachable, environment.LacksWrites) == self
+            ? token
+            : null;
     }
 
     /// <summary>False for an ordinary write that must be forwarded. After a wait it would be overdue, and so would each retry.</summary>

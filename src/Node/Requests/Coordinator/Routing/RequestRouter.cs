@@ -90,7 +90,7 @@ internal sealed class RequestRouter<TClient>
         _entry = new RequestEntry(environment);
         _hedging = new HedgePolicy(environment.HedgeFloorMilliseconds);
         _silence = new SilenceDetector<ReplicaId>(environment.FailoverAfterMilliseconds, ConnectedPeers, SendProbe, OnSilenceChanged);
-        _selector = new CoordinatorSelector<TClient>(environment, _silence);
+        _selector = new CoordinatorSelector<TClient>(environment);
         _writers = new RegisterWriters(environment.Time);
     }
 
@@ -164,7 +164,8 @@ internal sealed class RequestRouter<TClient>
     {
         if (_inFlight.TryGetValue(number, out var routed)) HandleResponse(routed, response);
         else if (_hedged.TryGetValue(number, out routed)) OnHedgedResponse(routed, response);
-        else if (!_selector.Overtaken.TryRemove(number, out _) && response is ReplicaReply reply) OnProbeResponse(number, reply);
+        else if (response is ReplicaReply reply) OnProbeResponse(number, reply);
+        else _environment.Ranking.OnLateResponse(ReadSender.Router, number, response);
     }
 
     /// <summary>
@@ -228,7 +229,7 @@ internal sealed class RequestRouter<TClient>
 
     private void HedgeSlowReads(long now)
     {
-        _selector.Overtaken.Expire(now - AwaitedResponses.LaggingMilliseconds);
+        _environment.Ranking.Sweep();
         foreach (var routed in _slowReads)
         {
             var hasNeighbor = CanHedge(routed) && _selector.HasResponsiveNeighbor(routed, _ring!);
@@ -306,7 +307,8 @@ internal sealed class RequestRouter<TClient>
                 break;
             case ClientReply reply:
                 if (reply is not Overloaded && IsFirstForwardedRead(routed)) _hedging.RecordLatency(Now - routed.ReceivedAt);
-                if (routed is { Request: Get, Hedged: { Response: null } lost }) _selector.Overtaken.TryAdd(lost.Target, lost.Number, Now);
+                if (routed is { Request: Get, Hedged: { Response: null } lost })
+                    _environment.Ranking.OnOvertaken(lost.Target, ReadSender.Router, lost.Number, Now);
                 Finish(routed, MarkIfRemote(routed, reply, routed.Target));
                 break;
         }
@@ -472,7 +474,7 @@ internal sealed class RequestRouter<TClient>
 
     private void OnSilenceChanged(ReplicaId peer, bool isSilent)
     {
-        _environment.SilenceChanged(peer, isSilent);
+        _environment.Ranking.SetSilent(peer, isSilent);
         if (!isSilent) return;
         foreach (var routed in _inFlight.Values.Where(routed => routed.Target == peer).ToList())
         {

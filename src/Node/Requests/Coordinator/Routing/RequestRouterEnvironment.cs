@@ -3,57 +3,48 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>The settings and node state that a router and a <see cref="RequestEntry"/> depend on.</summary>
-/// <param name="Self">The local replica.</param>
-/// <param name="IsReachable">Whether writes can currently be sent to a replica.</param>
-/// <param name="IsReadable">Whether reads can currently be sent to a replica.</param>
-/// <param name="IsBehind">Whether this node still holds hints for a replica.</param>
-/// <param name="CheckReadiness">Why the node cannot serve requests; null if it can. A node without a ring is not ready.</param>
-/// <param name="Time">The clock for deadlines.</param>
-/// <param name="ValueBytesLimit">The maximum size of a value.</param>
-/// <param name="Timeout">The default request timeout.</param>
-/// <param name="Admission">Limits the requests in flight.</param>
-internal sealed record RequestRouterEnvironment(
-    ReplicaId Self,
-    Func<ReplicaId, bool> IsReachable,
-    Func<ReplicaId, bool> IsReadable,
-    Func<ReplicaId, bool> IsBehind,
-    Func<NotReady?> CheckReadiness,
-    TimeProvider Time,
-    int ValueBytesLimit,
-    TimeSpan Timeout,
-    Admission Admission)
+/// <remarks><see cref="RequestSettings"/>, <see cref="IRequestHost"/> and <see cref="IPeerView"/> describe the members.</remarks>
+internal sealed class RequestRouterEnvironment(RequestSettings settings, IRequestHost host, Func<bool> isWarm)
 {
-    /// <summary>Assigns IDs to writes that arrive without one.</summary>
-    public WriteIdSource WriteIds { get; init; } = new();
+    public ReplicaId Self { get; } = host.Peers.Self;
 
-    /// <summary>Whether every member of the ring supports a feature.</summary>
-    public Func<NodeFeature, bool> AllNodesSupport { get; init; } = _ => true;
+    public TimeProvider Time { get; } = host.Time;
 
-    /// <summary>Whether default reads may be degraded (<see cref="SloppyReads"/>).</summary>
-    public bool HasSloppyReads { get; init; } = true;
+    public NodeMeters Meters { get; } = host.Meters;
 
-    public Func<DownMembers> Down { get; init; } = () => DownMembers.None;
+    public Admission Admission { get; } = host.Admission;
 
-    /// <summary>A sentence that says why a local store is read-only; null if none is.</summary>
-    public Func<string?> WhyReadOnly { get; init; } = () => null;
+    public PeerRanking Ranking { get; } = host.Ranking;
 
-    /// <summary>The limits for writes from clients that resend them.</summary>
-    public OverdueWrites Overdue { get; init; } = OverdueWrites.Default;
+    public WriteIdSource WriteIds => field ??= host.NewWriteIds();
 
-    /// <summary>How long a coordinator may be silent, while other nodes respond, before its requests are hedged.</summary>
-    public long FailoverAfterMilliseconds { get; init; } = 200;
+    public int ValueBytesLimit => settings.ValueBytesLimit;
 
-    /// <summary>The floor of <see cref="HedgePolicy"/>.</summary>
-    public long HedgeFloorMilliseconds { get; init; } = 5;
+    public TimeSpan Timeout => settings.Timeout;
+
+    public bool HasSloppyReads => settings.HasSloppyReads;
+
+    public OverdueWrites Overdue => settings.Overdue;
+
+    public long FailoverAfterMilliseconds => settings.FailoverAfterMilliseconds;
+
+    public long HedgeFloorMilliseconds => settings.HedgeFloorMilliseconds;
+
+    // These are passed on as predicates, so they are bound once.
+    public Func<ReplicaId, bool> IsReachable { get; } = host.Peers.IsReachable;
+
+    public Func<ReplicaId, bool> IsReadable { get; } = host.Peers.IsReadable;
+
+    public Func<ReplicaId, bool> LacksWrites { get; } = host.Ranking.LacksWrites;
+
+    public Func<NodeFeature, bool> AllNodesSupport { get; } = host.Peers.AllSupport;
 
     /// <summary>Whether the node has served <see cref="SilenceDetector{TNode}.WarmUpRequests"/>.</summary>
-    public Func<bool> IsWarm { get; init; } = () => true;
+    public bool IsWarm() => isWarm();
 
-    /// <inheritdoc cref="RestartedPeers.Avoids"/>
-    public Func<ReplicaId, Token, bool, bool> IsStarting { get; init; } = (_, _, _) => false;
+    public DownMembers Down() => host.Peers.Down;
 
-    /// <summary>Called with true when a peer becomes silent, and with false when it no longer is.</summary>
-    public Action<ReplicaId, bool> SilenceChanged { get; init; } = (_, _) => { };
+    public NotReady? WhyNotReady(Ring? ring) => host.WhyNotReady(ring);
 
-    public NodeMeters Meters { get; init; } = NodeMeters.Unobserved;
+    public string? WhyReadOnly() => host.WhyReadOnly;
 }

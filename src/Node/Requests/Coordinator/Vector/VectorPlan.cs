@@ -166,16 +166,3 @@ internal sealed class VectorPlan(ReplicaId self, Func<ReplicaId, ReplicaHealth> 
         public bool IsUsed => !WithRecords.IsEmpty || !WithoutRecords.IsEmpty;
     }
 }
-
-/// <summary>How suitable a replica is for a read, from best to worst.</summary>
-internal enum ReplicaHealth
-{
-    Responsive,
-
-    /// <summary>It may have missed writes, or has recently been slow.</summary>
-    Doubtful,
-
-    /// <summary>It has rejected or delayed this read.</summary>
-    Failed,
-    Unreachable,
-}

@@ -98,10 +98,8 @@ internal sealed class VectorReadOperation : Operation
 
     private ReplicaHealth HealthOf(ReplicaId replica)
     {
-        // A read-only local replica counts as unreachable, but it serves reads.
-        if (replica != Coordinator.Environment.Self && !Coordinator.Environment.IsReachable(replica)) return ReplicaHealth.Unreachable;
-        if (_failed?.Contains(replica) == true) return ReplicaHealth.Failed;
-        return Registers.Broadcaster.IsResponsive(replica, Coordinator.Now) ? ReplicaHealth.Responsive : ReplicaHealth.Doubtful;
+        var health = Coordinator.Ranking.HealthOf(replica);
+        return health != ReplicaHealth.Unreachable && _failed?.Contains(replica) == true ? ReplicaHealth.Failed : health;
     }
 
     private VectorPart? TakeWaiting(ulong number)
@@ -148,7 +146,7 @@ internal sealed class VectorReadOperation : Operation
 
     private void Finish()
     {
-        _failed?.ForEach(Registers.Broadcaster.Avoid);
+        _failed?.ForEach(Coordinator.Ranking.OnLagged);
         Coordinator.RecordReadLatency(Coordinator.Now - _beganAt);
         var now = Coordinator.Environment.Clocks.PhysicalMilliseconds;
         var registers = VectorTally.ChosenRegisters(_plan.Parts, _request.Keys.Count);

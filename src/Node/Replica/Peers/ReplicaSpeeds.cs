@@ -3,8 +3,8 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Detects replicas that are so slow that reads should try them last. A failure detector does not notice a disk that still works at a
-/// hundredth of its speed.
+/// Finds the replicas that are so slow that the <see cref="PeerRanking"/> puts them last. A failure detector does not notice a disk that
+/// still works at a hundredth of its speed.
 /// </summary>
 /// <remarks>
 /// A replica is slow if its median latency is <see cref="Factor"/> times that of the fastest replica. The fastest median counts as at least
@@ -24,10 +24,6 @@ internal sealed class ReplicaSpeeds
 
     private readonly Dictionary<ReplicaId, Recent> _replicas = [];
     private long _fastest = 1;
-    private int _slowCount;
-
-    /// <summary>The reads that a hedge has overtaken. Further reads prefer other replicas until these are answered.</summary>
-    public AwaitedResponses Overtaken { get; } = new();
 
     /// <summary>The slow replicas and their median latencies.</summary>
     public IEnumerable<(ReplicaId Replica, long Milliseconds)> Slow =>
@@ -38,20 +34,14 @@ internal sealed class ReplicaSpeeds
     public bool RecordLatency(ReplicaId replica, long milliseconds)
     {
         if (!_replicas.TryGetValue(replica, out var recent)) _replicas.Add(replica, recent = new Recent());
-        if (recent.Add(Math.Max(1, milliseconds)))
-        {
-            _fastest = long.MaxValue;
-            foreach (var known in _replicas.Values) _fastest = Math.Min(_fastest, known.Median);
-        }
-
+        if (recent.Add(Math.Max(1, milliseconds))) FindFastest();
         var isSlow = recent.Count >= Kept / 2 && recent.Median >= Factor * _fastest;
         if (isSlow == recent.IsSlow) return false;
         recent.IsSlow = isSlow;
-        _slowCount += isSlow ? 1 : -1;
         return true;
     }
 
-    public bool IsSlow(ReplicaId replica) => _slowCount > 0 && _replicas.TryGetValue(replica, out var recent) && recent.IsSlow;
+    public bool IsSlow(ReplicaId replica) => _replicas.TryGetValue(replica, out var recent) && recent.IsSlow;
 
     /// <summary>Returns true at most once per probe interval for a slow replica.</summary>
     public bool IsProbeDue(ReplicaId replica, long now)
@@ -59,6 +49,21 @@ internal sealed class ReplicaSpeeds
         if (!_replicas.TryGetValue(replica, out var recent) || !recent.IsSlow || now - recent.ProbedAt < ProbeMilliseconds) return false;
         recent.ProbedAt = now;
         return true;
+    }
+
+    /// <summary>Forgets all other replicas. The next median that changes sets the standard again.</summary>
+    public void Retain(Func<ReplicaId, bool> isMember)
+    {
+        foreach (var replica in _replicas.Keys)
+        {
+            if (!isMember(replica)) _replicas.Remove(replica);
+        }
+    }
+
+    private void FindFastest()
+    {
+        _fastest = long.MaxValue;
+        foreach (var known in _replicas.Values) _fastest = Math.Min(_fastest, known.Median);
     }
 
     private sealed class Recent
