@@ -17,9 +17,11 @@ public sealed class ClientOracleTests(ITestOutputHelper output)
         "write paced", "paced write rejected", "restarted peer avoided");
 
     [Fact]
-    public void Oracle_should_find_a_rejected_write_that_runs_anyway() => Seeds.Find(
-        output, nameof(PlantedBug.ShedWriteRunsAnyway), (1, 200),
-        seed => Simulation.RunContended(seed, bug: PlantedBug.ShedWriteRunsAnyway, isModelled: false));
+    public void Oracle_should_find_a_rejected_write_that_runs_anyway() => Seeds.Find(output, nameof(PlantedBug.ShedWriteRunsAnyway), (1, 200), seed =>
+    {
+        var fault = Xunit.Record.Exception(() => Simulation.RunContended(seed, bug: PlantedBug.ShedWriteRunsAnyway, isModelled: false));
+        if (fault?.Message.Contains("which was rejected", StringComparison.Ordinal) == true) throw fault;
+    });
 
     [Theory]
     [InlineData(nameof(PlantedBug.RetryMarkIgnored), 258)]

@@ -26,6 +26,7 @@ public sealed class CoordinatorTests
     private static readonly ReplicaRefusal Stale = new(RefusalReason.StaleRing, "the partition's owners have changed");
 
     private readonly ScriptedPort _port = new();
+    private readonly ScriptedHost _host;
     private readonly Coordinator _coordinator;
     private readonly RingDocument _ring;
     private readonly string _key;
@@ -35,7 +36,8 @@ public sealed class CoordinatorTests
         var cluster = new ScriptedCluster();
         _key = cluster.KeyOf("A", "B", "C");
         _ring = cluster.Simulation.Ring.Document;
-        _coordinator = _port.Coordinator(A, cluster.Simulation.Ring);
+        _host = _port.Host(A, cluster.Simulation.Ring);
+        _coordinator = _host.CreateCoordinator(_port);
     }
 
     private ReadOnlyMemory<byte> KeyBytes => Encoding.UTF8.GetBytes(_key);
@@ -281,6 +283,7 @@ public sealed class CoordinatorTests
     [Fact]
     public void Scan_should_resume_after_the_rows_that_a_replica_skipped()
     {
+        _host.OlderRelease.UnionWith([A, B, C]);
         _coordinator.Start(1, new Scan { Prefix = "user:"u8.ToArray() }, deadline: 1000);
         var (record, passed) = (RecordCodec.Encode(Record("v1", A)), RowKey.First(new Token(7)));
         Assert.Equal("user:"u8.ToArray(), _port.Asks.Select(ask => ask.Request).OfType<ReplicaScan>().First().KeyPrefix.ToArray());

@@ -96,7 +96,7 @@ internal sealed record Faults
     public bool AreNone => this with { RingChangeEveryMilliseconds = 0 } == None;
 
     /// <summary>Adds enough contention for coordinators to pace writes.</summary>
-    public Faults WithCrowd(Chance chance) => this with { CrowdSize = chance.Between(12, 20), RowSizeFactor = chance.OneOf([20, 100, 300]) };
+    public Faults WithCrowd(Chance chance) => this with { CrowdSize = chance.Between(12, 20), RowSizeFactor = chance.OneOf([30, 300, 1_000]) };
 
     public static Faults Draw(Chance chance)
     {

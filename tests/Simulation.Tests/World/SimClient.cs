@@ -109,7 +109,7 @@ internal sealed class SimClient
         // A crowd reads first, because its writes would otherwise replace each other.
         if (receipt is null && _simulation.Faults.CrowdSize > 0) return new Call { Request = new Get(key) };
         var wrong = Chance.Of(0.01) ? WrongContext(key) : default;
-        var basis = wrong.IsEmpty && Chance.Of(_isWeak ? 0.7 : _simulation.HasShortHistories ? 0.9 : 0.6) ? receipt : null;
+        var basis = wrong.IsEmpty && Chance.Of(ContextChance()) ? receipt : null;
         var context = basis?.Context ?? wrong;
         var floor = wrong.IsEmpty && _simulation.IsModelled ? _simulation.Checker.HistoryOf(key).FloorOf(context) : DotSet.Empty;
         if (Chance.Of(_simulation.HasShortHistories && receipt is not null ? 0.1 : 0.45))
@@ -135,6 +135,13 @@ internal sealed class SimClient
         var call = new Call { Request = request, Write = write, Floor = floor, HasWrongContext = !wrong.IsEmpty };
         _simulation.Oracle.Began(call, basis, condition.Kind is WriteConditionKind.ETagIs or WriteConditionKind.VersionIs ? receipt : null);
         return call;
+    }
+
+    private double ContextChance()
+    {
+        if (_simulation.Faults.CrowdSize > 0) return 0.98;
+        if (_isWeak) return 0.7;
+        return _simulation.HasShortHistories ? 0.9 : 0.6;
     }
 
     /// <summary>Usually the latest response that the client received for the key, otherwise a random one.</summary>
