@@ -8,7 +8,31 @@ public sealed class ShippedClientTests(ITestOutputHelper output)
 {
     [Fact]
     public void Hedges_and_retries_should_lose_no_write() => Seeds.Run(
-        output, "client", 40, Simulation.RunShippedClient, "client hedged a read", "client resent a write", "value kept", "write paced");
+        output, "client", 40, (seed, trace) => Simulation.RunShippedClient(seed, trace),
+        "client hedged a read", "client hedged a write early", "client resent a write", "value kept", "write paced");
+
+    [Fact]
+    public void Oracle_should_find_an_early_hedge_without_a_retry_mark() => Seeds.Find(output, "EarlyHedgeNotMarked", (216, 2_000), seed =>
+    {
+        var fault = Xunit.Record.Exception(() => Simulation.RunShippedClient(seed, trace: null, omitsEarlyRetryFlags: true));
+        if (fault?.Message.Contains("which no writer had seen", StringComparison.Ordinal) == true) throw fault;
+    });
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(5)]
+    public void Hung_node_should_not_delay_majority_writes_until_it_is_silent(int nodes)
+    {
+        var simulation = Simulation.With(Faults.None, seed: 1, nodes, isModelled: false);
+        var client = new ShippedClient(simulation);
+        client.WarmUpWrites();
+
+        simulation.Nodes[0].Pause();
+        var results = Measure(simulation, client.Send, number => new Put($"key{number}", "v"));
+
+        Assert.Contains("client hedged a write early", simulation.Checker.Coverage.Keys);
+        Assert.InRange(results.Max(result => result.Milliseconds), 1, 0.8 * SimRouterPort.FailoverMilliseconds);
+    }
 
     [Theory]
     [InlineData(3)]

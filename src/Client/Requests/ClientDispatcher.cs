@@ -12,10 +12,8 @@ namespace AkkaKv.Protocol;
 /// rejections are retried only as the <see cref="RetryBudget"/> allows. Each attempt has its own number, so a late response to an earlier
 /// attempt is ignored.</para>
 /// <para>When a node goes silent while others respond (<see cref="SilenceDetector{TNode}"/>), its requests are hedged: they are sent to the
-/// next node in the same way, and new requests avoid the node. The caller gets the hedge's response even if the first one arrives sooner,
-/// because a retry that is still in flight could overwrite the caller's next write. If the hedge is rejected, the request goes back to
-/// waiting for the silent node.</para>
-/// <para>Reads, and writes over HTTP, are hedged without a verdict (<see cref="EarlyHedges"/>). A read's first result wins.</para>
+/// next node in the same way (<see cref="HedgedAttempts{TRequest, TAttempt}"/>), and new requests avoid the node. Gets and most writes are
+/// hedged sooner (<see cref="EarlyHedges"/>).</para>
 /// <para>A large transaction can run for much longer than its timeout. It is resent only after a rejection or the loss of its link.</para>
 /// <para>Only a tick or the loss of a link iterates over all requests. If sending or receiving did, a client that falls behind would never
 /// catch up.</para>
@@ -42,8 +40,7 @@ internal sealed class ClientDispatcher
     /// <summary>Requests in backoff, ordered by retry time.</summary>
     private readonly PriorityQueue<PendingRequest, long> _delayed = new();
 
-    /// <summary>The requests that have a <see cref="PendingRequest.Hedged"/> attempt, by that attempt's number.</summary>
-    private readonly Dictionary<ulong, PendingRequest> _hedged = [];
+    private readonly HedgedAttempts<PendingRequest, LinkAttempt> _hedged = new();
     private readonly SilenceDetector<LaneLink> _silence;
     private readonly EarlyHedges _earlyHedges;
     private readonly KeyWindows _keyWindows;
@@ -66,7 +63,7 @@ internal sealed class ClientDispatcher
         _earlyHedges = new EarlyHedges(settings, Links, _pending);
         _keyWindows = new KeyWindows(settings.Time, _waiting.Enqueue);
         _silence = new SilenceDetector<LaneLink>(
-            (long)settings.FailoverAfter.TotalMilliseconds, () => Links.OpenLanes, lane => lane.Probe(), OnSilenceChanged);
+            (long)settings.FailoverAfter.TotalMilliseconds, () => Links.OpenLanes, lane => lane.Probe(), OnResponsivenessChanged);
     }
 
     public ClusterLinks Links { get; }
@@ -107,8 +104,7 @@ internal sealed class ClientDispatcher
             SendFrom(link.Waiting, link, now);
         }
 
-        while (HasCapacity(_waiting, out var request)
-            && Links.Choose(request.Token, request.Link, now, isRead: request.Kind == MessageKind.Get) is { } link)
+        while (HasCapacity(_waiting, out var request) && ChooseLink(request, now) is { } link)
         {
             _waiting.Dequeue();
             if (link.Waiting.Count > 0 || !TrySend(request, link, now)) link.Waiting.Enqueue(request);
@@ -156,18 +152,18 @@ internal sealed class ClientDispatcher
         {
             link.Window.Adapt(busy.Rejection, link.RequestsInFlight, now);
             link.AvoidUntil = now + AvoidMilliseconds;
-            _earlyHedges.OnOverloaded();
+            _earlyHedges.OnOverloaded(now);
         }
 
         foreach (var item in batch)
         {
-            if (_hedged.TryGetValue(item.Number, out var hedged) && hedged.Hedged!.Reply is null) ForgetHedged(hedged);
+            if (_hedged.Find(item.Number) is { Hedged.Response: null } hedged) _hedged.Forget(hedged);
             if (!_pending.TryGetValue(item.Number, out var request)) continue;
             switch (result)
             {
                 case BatchResult.Failed failed:
                     (link.AvoidUntil, request.TransportError) = (now + AvoidMilliseconds, failed.Reason);
-                    if (failed.MayHaveExecuted) Abandon(request);
+                    if (failed.MayHaveExecuted) _hedged.Abandon(request);
                     request.DiscountLostAttempt(now);
                     RetryAt(request, now + BackOffOf(request));
                     break;
@@ -210,7 +206,6 @@ internal sealed class ClientDispatcher
     public void CheckSlowNodes()
     {
         var now = Now;
-        while (_earlyHedges.TakeDue(now) is { } slow) Hedge(slow);
         foreach (var link in Links.All)
         {
             var isExpected = link.RequestsInFlight > 0 || now < link.LagsUntil;
@@ -218,7 +213,9 @@ internal sealed class ClientDispatcher
                 _silence.Expect(lane);
         }
 
+        _silence.StallLimit = _earlyHedges.StallLimit;
         _silence.Tick(now);
+        while (_earlyHedges.TakeDue(now) is { } slow) Hedge(slow);
     }
 
     /// <summary>Closes all lanes and fails all requests.</summary>
@@ -276,22 +273,13 @@ internal sealed class ClientDispatcher
         else if (item.Number == DataCenterPoll.QueryNumber) link.Poll.Received(reply);
         else if (_pending.TryGetValue(item.Number, out var request)) HandleReply(link, request, reply);
         else if (ClientWatches.IsWatchNumber(item.Number)) Watches.Received(link, item.Number, reply);
-        else if (_hedged.TryGetValue(item.Number, out request)) HandleHedgedReply(request, reply);
-    }
-
-    /// <summary>A sloppy response does not win a race, because the other node may reach more of the key's owners.</summary>
-    private static bool IsReadResult(ClientReply reply) => reply is Found { IsSloppy: false } or NotFound { IsSloppy: false };
-
-    private void HandleHedgedReply(PendingRequest request, ClientReply reply)
-    {
-        request.Hedged!.Reply = reply;
-        if (request.Kind == MessageKind.Get && IsReadResult(reply)) WithdrawHedge(request);
+        else if (_hedged.OnResponse(item.Number, reply) is { } read) WithdrawHedge(read);
     }
 
     /// <summary>Returns false if the reply is no result, and the read has gone back to an attempt that may still bring one.</summary>
-    private bool AcceptHedgeReply(PendingRequest request, HedgedRequest first, ClientReply reply)
+    private bool AcceptHedgeReply(PendingRequest request, LinkAttempt first, ClientReply reply)
     {
-        if (request.Kind == MessageKind.Get && !IsReadResult(reply) && !first.Link.IsSilent)
+        if (request.Kind == MessageKind.Get && !request.IsReadResult(reply) && !first.Link.IsSilent)
         {
             WithdrawHedge(request);
             return false;
@@ -305,8 +293,8 @@ internal sealed class ClientDispatcher
     {
         link.Window.Adapt(reply, link.RequestsInFlight, link.LastReceivedAt);
         _keyWindows.OnReply(request, reply);
-        if (reply is Overloaded { IsForOneKey: false } or RateLimited) _earlyHedges.OnOverloaded();
-        if (request.Hedged is { Reply: null } first && !AcceptHedgeReply(request, first, reply)) return;
+        if (reply is Overloaded { IsForOneKey: false } or RateLimited) _earlyHedges.OnOverloaded(Now);
+        if (request.Hedged is { Response: null } first && !AcceptHedgeReply(request, first, reply)) return;
         if (reply is RateLimited limited && link.IsOpen)
         {
             link.RateBackoff.OnRejected(limited, Now);
@@ -341,7 +329,7 @@ internal sealed class ClientDispatcher
         }
 
         // The first attempt waits for the same key. Further retries would only leave the outcome unknown.
-        if (failure is Overloaded { IsForOneKey: true } && request is { IsUncertain: true, Hedged: not null })
+        if (failure is Overloaded { IsForOneKey: true } && HedgedAttempts.IsRejectedHedge(request, failure))
         {
             WithdrawHedge(request);
             return;
@@ -353,7 +341,7 @@ internal sealed class ClientDispatcher
         if (pause is not { } wait || isOutageConfirmed
             || (RetryRule.Classify(failure) == FailureClass.Overload && !MayRetryOverload(link, now)))
         {
-            if (request is { IsUncertain: true, Hedged: not null } && failure.Outcome == AttemptOutcome.NotApplied) WithdrawHedge(request);
+            if (HedgedAttempts.IsRejectedHedge(request, failure)) WithdrawHedge(request);
             else End(request, WriteRetries.Report(failure, request.IsUncertain));
             return;
         }
@@ -397,7 +385,7 @@ internal sealed class ClientDispatcher
         {
             _silence.Forget(lane);
             Watches.LaneClosed(lane);
-            foreach (var request in _hedged.Values.Where(request => request.Hedged!.Link == link).ToList()) ForgetHedged(request);
+            _hedged.ForgetAll(attempt => attempt.Link == link);
             var unsent = dropped.ToHashSet();
             foreach (var request in _pending.Values.Where(request => request.IsSent && request.Link == link).ToList())
             {
@@ -453,7 +441,7 @@ internal sealed class ClientDispatcher
 
     private void SendAgain(PendingRequest request, bool isCertain)
     {
-        if (!isCertain) Abandon(request);
+        if (!isCertain) _hedged.Abandon(request);
         BeginNextAttempt(request);
         _waiting.Enqueue(request);
     }
@@ -462,50 +450,50 @@ internal sealed class ClientDispatcher
     private static bool TryWithdraw(PendingRequest request) =>
         request.Link is LaneLink lane && lane.Outbox.TryWithdrawWrite(request.Number);
 
-    /// <summary>Stops waiting for the current attempt, which may still take effect.</summary>
-    private void Abandon(PendingRequest request)
+    private void OnResponsivenessChanged(LaneLink lane, Responsiveness verdict)
     {
-        ForgetHedged(request);
-        request.MayHaveTakenEffect();
+        lane.Responsiveness = verdict;
+        if (verdict == Responsiveness.Responsive) return;
+        if (verdict == Responsiveness.Stalled) _earlyHedges.OnStalled(lane);
+        else HedgeAll(lane);
+        TakeBackWaiting(lane);
     }
 
-    private void OnSilenceChanged(LaneLink lane, bool isSilent)
+    /// <summary>Skips large transactions, whose copies would compete for their keys.</summary>
+    private void HedgeAll(LaneLink lane)
     {
-        lane.IsSilent = isSilent;
-        if (!isSilent) return;
-        foreach (var request in _pending.Values.Where(request => request.IsSent && request.Link == lane && request.CanBeHedged).ToList())
+        foreach (var request in _pending.Values.Where(request => request.IsSent && request.Link == lane).ToList())
         {
-            if (TryWithdraw(request)) SendAgain(request, isCertain: true);
-            else Hedge(request);
+            if (!request.IsLargeTransaction && HedgedAttempts.CanHedge(request)) Hedge(request);
         }
-
-        TakeBackWaiting(lane);
     }
 
     private void Hedge(PendingRequest request)
     {
-        var attempt = new HedgedRequest(request.Number, request.Body, request.Link!, request.SentAt);
-        SendAgain(request, isCertain: false);
-        request.Hedged = attempt;
-        _hedged.Add(attempt.Number, request);
+        if (!TryWithdraw(request))
+        {
+            if (request.WritesOneKey) ClientLog.WriteHedged(_settings.Log, request.Link!.Address, Now - request.SentAt);
+            _hedged.Hedge(request);
+        }
+
+        BeginNextAttempt(request);
+        _waiting.Enqueue(request);
     }
 
-    /// <summary>No attempt since the hedge has had any effect, so the hedged attempt alone decides the outcome.</summary>
     private void WithdrawHedge(PendingRequest request)
     {
-        var attempt = request.Hedged!;
-        ForgetHedged(request);
+        var attempt = _hedged.Withdraw(request);
         Remove(request);
-        request.Restore(attempt);
-        _pending.Add(request.Number = attempt.Number, request);
+        request.Number = attempt.Number;
+        _pending.Add(request.Number, request);
         MarkSent(request, attempt.Link, attempt.SentAt);
-        if (attempt.Reply is { } reply) HandleReply(attempt.Link, request, reply);
+        if (attempt.Response is ClientReply reply) HandleReply(attempt.Link, request, reply);
     }
 
-    private void ForgetHedged(PendingRequest request)
+    private NodeLink? ChooseLink(PendingRequest request, long now)
     {
-        if (request.Hedged is { } attempt) _hedged.Remove(attempt.Number);
-        request.Hedged = null;
+        var link = Links.Choose(request.Token, request.Link, now, isRead: request.Kind == MessageKind.Get);
+        return link is not null && _earlyHedges.CanBypass(request, link, now) ? Links.Choose(request.Token, previous: link, now) : link;
     }
 
     /// <summary>Finds the next request to send. Returns false if the queue is empty or the in-flight limit is reached.</summary>
@@ -564,7 +552,7 @@ internal sealed class ClientDispatcher
     private void End(PendingRequest request, ClientReply reply)
     {
         Remove(request);
-        ForgetHedged(request);
+        _hedged.Forget(request);
         _keyWindows.OnEnded(request);
         _endedCount++;
         _port.Complete(request, reply);

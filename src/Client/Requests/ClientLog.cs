@@ -11,6 +11,9 @@ internal static partial class ClientLog
     [LoggerMessage(Level = LogLevel.Information, Message = "No direct connection to {Address}; requests use other routes: {Reason}")]
     public static partial void LaneUnreachable(ILogger log, string address, string reason);
 
+    [LoggerMessage(Level = LogLevel.Debug, Message = "A write is hedged, because {Address} has not answered it for {Milliseconds} ms")]
+    public static partial void WriteHedged(ILogger log, string address, long milliseconds);
+
     [LoggerMessage(
         Level = LogLevel.Warning, Message = "Data center {Source} is unavailable. Failed over to {Target}, which may lack recent writes")]
     public static partial void FailedOver(ILogger log, string source, string target);

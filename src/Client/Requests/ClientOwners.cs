@@ -26,6 +26,7 @@ internal sealed class ClientOwners
         IsPartial = ring.Partitions.Where((partition, index) => partition.Owners.Length > _owners[index].Length).Any();
         var names = ring.Partitions.SelectMany(partition => partition.Owners).Distinct().Select(DataCenterOf).Distinct().ToList();
         SpansDataCenters = names.Count > 1;
+        WriteQuorum = SpansDataCenters || IsPartial ? 0 : ring.WriteQuorum;
         DataCenters = SpansDataCenters ? [.. names.Where(name => ReplicasIn(name) > 0).OrderByDescending(ReplicasIn)] : names;
 
         string DataCenterOf(int index) => ring.Members[index].DataCenter;
@@ -42,6 +43,9 @@ internal sealed class ClientOwners
     public long Epoch { get; }
 
     public bool SpansDataCenters { get; }
+
+    /// <summary>How many of the links in <see cref="Of"/> a default write needs; 0 if that is unknown.</summary>
+    public int WriteQuorum { get; }
 
     /// <summary>The data centers that own every partition, those with the most replicas first.</summary>
     public IReadOnlyList<string> DataCenters { get; }

@@ -69,6 +69,9 @@ internal sealed class ClusterLinks
     /// <summary>0 until the client has a ring.</summary>
     public long RingEpoch => _owners?.Epoch ?? 0;
 
+    /// <summary>Null until the client has a ring.</summary>
+    public ClientOwners? Owners => _owners;
+
     public IEnumerable<LaneLink> OpenLanes => _lanes.Values.Where(lane => lane.IsOpen);
 
     public bool IsConnected => All.Any(link => link.IsOpen);

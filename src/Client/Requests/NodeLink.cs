@@ -27,14 +27,22 @@ internal abstract class NodeLink(string address, LinkWindow window)
 
     public long LastReceivedAt { get; set; }
 
+    /// <summary>Unlike <see cref="LastReceivedAt"/>, this does not advance when an idle link starts to wait.</summary>
+    public long LastResponseAt { get; private set; } = long.MinValue;
+
     /// <summary>After a rejection or failure, other links are preferred until this time.</summary>
     public long AvoidUntil { get; set; }
 
     /// <summary>After a hedge has overtaken a request, other links are preferred until this time, or until anything arrives.</summary>
     public long LagsUntil { get; set; }
 
+    public Responsiveness Responsiveness { get; set; }
+
     /// <summary>True while the node has stopped responding and others have not (<see cref="SilenceDetector{TNode}"/>).</summary>
-    public bool IsSilent { get; set; }
+    public bool IsSilent => Responsiveness == Responsiveness.Silent;
+
+    /// <summary>True much sooner than <see cref="IsSilent"/>, and for at least as long.</summary>
+    public bool IsStalled => Responsiveness != Responsiveness.Responsive;
 
     /// <summary>The latest failure, as a clause for error messages.</summary>
     public string? Error { get; set; }
@@ -43,7 +51,12 @@ internal abstract class NodeLink(string address, LinkWindow window)
 
     public static bool IsUrl(string address) => address.Contains("://", StringComparison.Ordinal);
 
-    public void OnReceived(long now) => (LastReceivedAt, LagsUntil) = (now, 0);
+    public void OnReceived(long now)
+    {
+        LastReceivedAt = now;
+        LastResponseAt = now;
+        LagsUntil = 0;
+    }
 
     /// <summary>Queues a request for the next <see cref="Flush"/>; false if the link is closed or full.</summary>
     public abstract bool TryEnqueue(ulong number, MessageKind kind, byte[] body, long deadline, long now);

@@ -7,7 +7,7 @@ namespace AkkaKv.Protocol;
 /// Created on the caller's thread and then owned by the dispatcher. Only cancellation is thread-safe. The body is a copy, so the caller
 /// may reuse its memory immediately.
 /// </remarks>
-internal abstract class PendingRequest(MessageKind kind, byte[] body, Token token, long deadline)
+internal abstract class PendingRequest(MessageKind kind, byte[] body, Token token, long deadline) : IHedgeableRequest<LinkAttempt>
 {
     private const int OutageReportLimit = 3;
     private const int ExtensionLimit = 2;
@@ -66,17 +66,12 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
 
     public int Attempts { get; set; }
 
-    /// <summary>True for a write that a node may have executed without responding.</summary>
-    public bool IsUncertain { get; private set; }
+    public bool IsUncertain { get; set; }
 
-    /// <summary>The attempt that a hedge has replaced, for as long as no other attempt can have taken effect.</summary>
-    public HedgedRequest? Hedged { get; set; }
+    public LinkAttempt? Hedged { get; set; }
 
-    /// <summary>
-    /// False for a write that is already a retry. A silent node may run it much later, when it could overwrite a newer write.
-    /// Also false for a large transaction, whose copies would compete for its keys.
-    /// </summary>
-    public bool CanBeHedged => !IsLargeTransaction && (!IsWrite || IsFirstAttempt);
+    /// <summary>False, because a client does not know which keys are strong.</summary>
+    public bool IsDeduplicated => false;
 
     public int BackoffCount { get; set; }
 
@@ -91,10 +86,10 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
         Kind is MessageKind.Put or MessageKind.Delete or MessageKind.Add or MessageKind.AddWithExpiry
             or MessageKind.Acquire or MessageKind.Release;
 
-    private bool IsFirstAttempt =>
+    public bool IsFirstAttempt =>
         ProtocolCodec.Decode(Kind, Body) is WriteRequest { WriteId.IsRetry: false } or Transact { WriteId.IsRetry: false };
 
-    private bool IsWrite =>
+    public bool IsWrite =>
         WritesOneKey || (Kind == MessageKind.Transact && ProtocolCodec.Decode(Kind, Body) is Transact { IsReadOnly: false });
 
     /// <summary>True if less than a quarter of its time is left.</summary>
@@ -122,15 +117,9 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
         _cancellation = cancellationToken.UnsafeRegister(static state => ((PendingRequest)state!)._cancelled!((PendingRequest)state), this);
     }
 
-    /// <summary>
-    /// Records that a node may have executed the request without responding. A write is marked as a retry so that it takes effect once.
-    /// </summary>
-    public void MayHaveTakenEffect()
-    {
-        if (!IsWrite || IsUncertain) return;
-        IsUncertain = true;
-        MarkAsRetry();
-    }
+    /// <summary>A sloppy response does not win a race, because the other node may reach more of the key's owners.</summary>
+    public bool IsReadResult(IProtocolMessage response) =>
+        Kind == MessageKind.Get && response is Found { IsSloppy: false } or NotFound { IsSloppy: false };
 
     /// <summary>Sets the retry flag of a write, which also keeps it from being hedged.</summary>
     public void MarkAsRetry()
@@ -141,8 +130,9 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
             Body = ProtocolCodec.Encode(write with { WriteId = write.WriteId!.Value.AsRetry() });
     }
 
-    /// <summary>Undoes <see cref="MayHaveTakenEffect"/> after a hedge that had no effect.</summary>
-    public void Restore(HedgedRequest attempt) => (Body, IsUncertain) = (attempt.Body, false);
+    public LinkAttempt SaveAttempt() => new(Number, Body, Link!, SentAt);
+
+    public void Restore(LinkAttempt attempt) => Body = attempt.Body;
 
     /// <summary>
     /// Counts a report that the key's replicas are down. One is not enough, because its node may be cut off from them. An uncertain write
@@ -177,12 +167,8 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
     protected abstract void Cancel(CancellationToken cancelled);
 }
 
-/// <summary>An attempt at a slow or silent node. The request returns to it if the hedge is rejected.</summary>
-internal sealed record HedgedRequest(ulong Number, byte[] Body, NodeLink Link, long SentAt)
-{
-    /// <summary>The node's response, if it arrived while the hedge was in flight.</summary>
-    public ClientReply? Reply { get; set; }
-}
+/// <summary>A client's attempt, as it was sent on a link.</summary>
+internal sealed record LinkAttempt(ulong Number, byte[] Body, NodeLink Link, long SentAt) : HedgedAttempt(Number);
 
 /// <summary>A request whose caller waits for one kind of reply.</summary>
 /// <typeparam name="T">The kind of reply; any other reply that is not a failure becomes null.</typeparam>

@@ -1,6 +1,6 @@
 namespace AkkaKv.Protocol;
 
-/// <summary>High percentiles of recent latencies. Not thread-safe.</summary>
+/// <summary>Percentiles of recent latencies. Not thread-safe.</summary>
 internal sealed class RecentLatencies
 {
     private const int Kept = 512;
@@ -11,9 +11,12 @@ internal sealed class RecentLatencies
     private long _count;
 
     /// <summary>Recomputed periodically; 0 until there are enough samples.</summary>
+    public long Median { get; private set; }
+
+    /// <inheritdoc cref="Median"/>
     public long P95 { get; private set; }
 
-    /// <inheritdoc cref="P95"/>
+    /// <inheritdoc cref="Median"/>
     public long P99 { get; private set; }
 
     public bool HasEnoughSamples => _count >= CountedEvery;
@@ -26,6 +29,7 @@ internal sealed class RecentLatencies
         var known = (int)Math.Min(_count, Kept);
         _latest.AsSpan(0, known).CopyTo(_sorted);
         _sorted.AsSpan(0, known).Sort();
+        Median = _sorted[known / 2];
         P95 = _sorted[known * 19 / 20];
         P99 = _sorted[known * 99 / 100];
     }

@@ -5,7 +5,7 @@ internal static class ClientRingCodec
 {
     public static Wire.ClientRing ToWire(ClientRing ring)
     {
-        var wire = new Wire.ClientRing { Epoch = (ulong)ring.Epoch };
+        var wire = new Wire.ClientRing { Epoch = (ulong)ring.Epoch, WriteQuorum = (uint)ring.WriteQuorum };
         wire.Members.AddRange(ring.Members.Select(member => new Wire.ClientRingMember
         {
             Replica = member.Replica.Value,
@@ -31,5 +31,8 @@ internal static class ClientRingCodec
         {
             LanePort = checked((int)member.LanePort),
         })],
-        [.. wire.Partitions.Select(partition => new ClientPartition([.. partition.Owners.Select(owner => checked((int)owner))]))]);
+        [.. wire.Partitions.Select(partition => new ClientPartition([.. partition.Owners.Select(owner => checked((int)owner))]))])
+    {
+        WriteQuorum = checked((int)wire.WriteQuorum),
+    };
 }

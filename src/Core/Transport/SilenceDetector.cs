@@ -1,5 +1,17 @@
 namespace AkkaKv.Protocol;
 
+/// <summary>The verdict of a <see cref="SilenceDetector{TNode}"/> on a node.</summary>
+internal enum Responsiveness
+{
+    Responsive,
+
+    /// <summary>Probably paused. Only the writes that <see cref="WriteHedgePolicy"/> covers go elsewhere.</summary>
+    Stalled,
+
+    /// <summary>All requests go elsewhere.</summary>
+    Silent,
+}
+
 /// <summary>
 /// Detects, much sooner than the failure detector, that one node has stopped responding while others still respond. Its owner then sends
 /// that node's requests elsewhere. A slow request proves nothing, so the verdict rests on probes, which a node answers immediately.
@@ -14,16 +26,17 @@ namespace AkkaKv.Protocol;
 /// <para>A witness must answer a probe that was sent later than the node's. That does not happen if the whole cluster is slow, or if this
 /// process is cut off. Time during which this process was paused does not count, and a distant node gets twice its round-trip time. No
 /// node becomes silent while the cluster rejects requests for overload, because moving requests would add to the load.</para>
-/// <para>A node stays silent until its round-trip time has settled, which shows that it has worked off its backlog.</para>
+/// <para>The same test with the shorter <see cref="StallLimit"/> finds that a node is stalled. It probes after half of that limit.</para>
+/// <para>A node stays silent or stalled until its round-trip time has settled, which shows that it has worked off its backlog.</para>
 /// <para>A pure state machine; not thread-safe. Times are monotonic milliseconds. Each node has at most one probe outstanding.</para>
 /// </remarks>
 /// <typeparam name="TNode">Identifies a node.</typeparam>
 /// <param name="limit">How long a node may leave requests without any response.</param>
 /// <param name="connected">Returns the nodes that can be probed.</param>
 /// <param name="probe">Sends a probe, which replaces the node's previous one. It must not call back.</param>
-/// <param name="changed">Called with true when a node becomes silent, and with false when it no longer is.</param>
+/// <param name="changed">Called when the verdict on a node changes.</param>
 internal sealed class SilenceDetector<TNode>(
-    long limit, Func<IEnumerable<TNode>> connected, Action<TNode> probe, Action<TNode, bool> changed)
+    long limit, Func<IEnumerable<TNode>> connected, Action<TNode> probe, Action<TNode, Responsiveness> changed)
     where TNode : notnull
 {
     /// <summary>
@@ -47,9 +60,17 @@ internal sealed class SilenceDetector<TNode>(
     /// <summary>When the newest probe that any node has answered was sent, in running time.</summary>
     private long _witnessedAt = -1;
     private long _overloadedUntil = long.MinValue;
-    private int _silentCount;
+    private int _unresponsiveCount;
 
-    public bool IsSilent(TNode node) => _silentCount > 0 && _byNode.TryGetValue(node, out var watch) && watch.IsSilent;
+    /// <summary>How long a node may leave requests without any response before it is stalled; null for no such verdicts.</summary>
+    public long? StallLimit { get; set; }
+
+    public bool IsAnyUnresponsive => _unresponsiveCount > 0;
+
+    public Responsiveness VerdictOn(TNode node) =>
+        IsAnyUnresponsive && _byNode.TryGetValue(node, out var watch) ? watch.Verdict : Responsiveness.Responsive;
+
+    public bool IsSilent(TNode node) => VerdictOn(node) == Responsiveness.Silent;
 
     /// <summary>Reports that requests are waiting for a node. Call it before each <see cref="Tick"/> for as long as they do.</summary>
     public void Expect(TNode node) => WatchOf(node).IsExpected = true;
@@ -59,7 +80,17 @@ internal sealed class SilenceDetector<TNode>(
     {
         Advance(now);
         var watch = WatchOf(node);
+        watch.QuietSince ??= _running;
         watch.ProbingSince ??= _running;
+        TryProbe(watch, now);
+    }
+
+    /// <summary>Probes a node that has left someone else's request unanswered for a twentieth of the limit.</summary>
+    public void Suspect(TNode node, long now)
+    {
+        Advance(now);
+        var watch = WatchOf(node);
+        watch.QuietSince ??= _running - (limit / 20);
         TryProbe(watch, now);
     }
 
@@ -86,7 +117,8 @@ internal sealed class SilenceDetector<TNode>(
         }
 
         watch.RoundTrip = sample;
-        SetSilent(watch, false);
+        watch.ShortestRoundTrip = Math.Min(watch.ShortestRoundTrip ?? sample, sample);
+        SetVerdict(watch, Responsiveness.Responsive);
     }
 
     /// <summary>Reports that some node has rejected a request for overload.</summary>
@@ -97,7 +129,7 @@ internal sealed class SilenceDetector<TNode>(
     {
         if (!_byNode.Remove(node, out var watch)) return;
         _watches.Remove(watch);
-        SetSilent(watch, false);
+        SetVerdict(watch, Responsiveness.Responsive);
     }
 
     /// <summary>Sends probes and reaches verdicts. Call it at least five times per limit while there are requests.</summary>
@@ -112,28 +144,44 @@ internal sealed class SilenceDetector<TNode>(
     {
         var isExpected = watch.IsExpected;
         watch.IsExpected = false;
-        if (watch.IsSilent)
-        {
-            TryProbe(watch, now);
-            return;
-        }
+        if (watch.Verdict != Responsiveness.Responsive) TryProbe(watch, now);
+        if (watch.Verdict == Responsiveness.Silent) return;
 
-        if (!isExpected)
+        // The requests of a stalled node go elsewhere, but it must still become silent.
+        if (!isExpected && watch.Verdict == Responsiveness.Responsive)
         {
             watch.QuietSince = watch.ProbingSince = null;
             return;
         }
 
-        watch.QuietSince ??= _running;
-        if (_running - watch.QuietSince >= limit / 4) watch.ProbingSince ??= _running;
+        var quietSince = watch.QuietSince ??= _running;
+        if (watch.Verdict == Responsiveness.Responsive && StallLimit is { } stallLimit) CheckStall(watch, quietSince, stallLimit, now);
+        if (_running - quietSince >= limit / 4) watch.ProbingSince ??= _running;
         if (watch.ProbingSince is not { } since) return;
         TryProbe(watch, now);
 
         var verdictAt = since + Math.Max(3 * limit / 4, 2 * watch.RoundTrip);
-        var witnessesAt = verdictAt - (limit / 4);
-        if (_running < witnessesAt || now < _overloadedUntil) return;
-        if (_witnessedAt < witnessesAt) ProbeWitnesses(now);
-        else if (_running >= verdictAt) SetSilent(watch, true);
+        if (IsWitnessed(verdictAt - (limit / 4), now) && _running >= verdictAt) SetVerdict(watch, Responsiveness.Silent);
+    }
+
+    private void CheckStall(Watch watch, long quietSince, long stallLimit, long now)
+    {
+        var probeAt = quietSince + (stallLimit / 2);
+        if (_running < probeAt) return;
+        TryProbe(watch, now);
+
+        var since = Math.Max(probeAt, watch.Probe!.Value.SentAtRunning);
+        var verdictAt = since + Math.Max(stallLimit / 2, 2 * (watch.ShortestRoundTrip ?? 0));
+        if (IsWitnessed(verdictAt - (stallLimit / 4), now) && _running >= verdictAt) SetVerdict(watch, Responsiveness.Stalled);
+    }
+
+    /// <summary>True if some node has answered a probe that was sent at or after a running time. Sends such probes if none has.</summary>
+    private bool IsWitnessed(long since, long now)
+    {
+        if (_running < since || now < _overloadedUntil) return false;
+        if (_witnessedAt >= since) return true;
+        ProbeWitnesses(now);
+        return false;
     }
 
     private void ProbeWitnesses(long now)
@@ -153,12 +201,13 @@ internal sealed class SilenceDetector<TNode>(
         return true;
     }
 
-    private void SetSilent(Watch watch, bool isSilent)
+    private void SetVerdict(Watch watch, Responsiveness verdict)
     {
-        if (watch.IsSilent == isSilent) return;
-        watch.IsSilent = isSilent;
-        _silentCount += isSilent ? 1 : -1;
-        changed(watch.Node, isSilent);
+        if (watch.Verdict == verdict) return;
+        if (watch.Verdict == Responsiveness.Responsive) _unresponsiveCount++;
+        if (verdict == Responsiveness.Responsive) _unresponsiveCount--;
+        watch.Verdict = verdict;
+        changed(watch.Node, verdict);
     }
 
     private void Advance(long now)
@@ -180,7 +229,7 @@ internal sealed class SilenceDetector<TNode>(
 
         public bool IsExpected { get; set; }
 
-        public bool IsSilent { get; set; }
+        public Responsiveness Verdict { get; set; }
 
         /// <summary>Since when requests have waited without any message from the node, in running time.</summary>
         public long? QuietSince { get; set; }
@@ -196,5 +245,8 @@ internal sealed class SilenceDetector<TNode>(
 
         /// <summary>The latest round-trip time that was short, or similar to the one before it.</summary>
         public long RoundTrip { get; set; }
+
+        /// <summary>The node's distance. The latest round trip may include a pause that was too short to be measured again.</summary>
+        public long? ShortestRoundTrip { get; set; }
     }
 }

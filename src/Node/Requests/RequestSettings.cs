@@ -48,7 +48,7 @@ internal sealed record RequestSettings
     public long HedgeFloorMilliseconds => HedgeAfterMilliseconds / 10;
 
     /// <summary>How long a peer may leave a coordinator's request unanswered before the router probes it.</summary>
-    public long QuietAfterMilliseconds => FailoverAfterMilliseconds / 5;
+    public long QuietAfterMilliseconds => FailoverAfterMilliseconds / 20;
 
     /// <summary>A slow relay is bypassed before its targets are replaced with fallback nodes.</summary>
     public long RelayPatienceMilliseconds => FallbackAfterMilliseconds / 2;

@@ -43,6 +43,20 @@ public sealed class EarlyHedgesTests
     }
 
     [Fact]
+    public void Write_at_a_quiet_endpoint_should_be_hedged_early_if_another_endpoint_responds()
+    {
+        _ = _nodes.Put(0, 2);
+        var first = _nodes.Next<Put>();
+        _nodes.Batches.Clear();
+        var other = _nodes.Dispatcher.Links.All.Single(link => link.Address != first.Node);
+
+        other.OnReceived(_nodes.Dispatcher.Now + 15);
+        _nodes.AdvanceWith(20);
+
+        Assert.Equal(other.Address, _nodes.Next<Put>().Node);
+    }
+
+    [Fact]
     public void Hedged_write_should_wait_for_its_hedge()
     {
         var put = _nodes.Put(0, 2);

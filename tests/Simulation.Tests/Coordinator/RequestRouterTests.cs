@@ -461,6 +461,88 @@ public sealed class RequestRouterTests : IRequestRouterPort<int>
         Assert.IsType<NotEnoughReplicas>(_replies[1]);
     }
 
+    [Fact]
+    public void Write_at_a_stalled_owner_should_be_hedged_early_and_the_next_one_should_bypass_it()
+    {
+        HangOwnerUnderSettledRing();
+        Put();
+        var first = _sent.Dequeue();
+        Run(10);
+        Assert.Empty(_sent);
+
+        Run(40);
+        Assert.Equal(first.Id!.Value.AsRetry(), _sent.Peek().Id);
+        Answer(B, Done);
+        _router.Accept(new Put(_key, "v"), 2, remaining: null);
+        Assert.False(_sent.Peek().Id!.Value.IsRetry);
+        Answer(B, Done);
+
+        _hung.Clear();
+        Run(30);
+        _router.Accept(new Put(_key, "v"), 3, remaining: null);
+        Answer(A, Done);
+    }
+
+    [Fact]
+    public void Retry_should_bypass_a_stalled_owner_without_being_sent_to_it()
+    {
+        HangOwnerUnderSettledRing();
+        _router.Accept(new Put(_key, "v") { WriteId = new WriteId(Guid.Empty, 1, IsRetry: true) }, 1, remaining: null);
+
+        Run(50);
+
+        Assert.Equal(B, Assert.Single(_sent).Target);
+    }
+
+    [Theory]
+    [InlineData("one replica")]
+    [InlineData("all replicas")]
+    [InlineData("condition")]
+    [InlineData("strong key")]
+    [InlineData("owner down")]
+    [InlineData("owner starting")]
+    public void Other_writes_should_wait_until_a_stalled_owner_is_silent(string reason)
+    {
+        if (reason == "strong key") _router.Ring = new Ring(_ring with { ConflictRules = [new ConflictRule([], ConflictPolicy.Strong)] });
+        if (reason == "owner down") _lost.Add(C);
+        if (reason == "owner starting") _host.Restart(C);
+        HangOwnerUnderSettledRing();
+        var put = reason switch
+        {
+            "one replica" => new Put(_key, "v") { W = Consistency.One },
+            "all replicas" => new Put(_key, "v") { W = Consistency.All },
+            "condition" => new Put(_key, "v") { Condition = new WriteCondition(WriteConditionKind.Exists) },
+            _ => new Put(_key, "v"),
+        };
+        _router.Accept(put, 1, remaining: null);
+        Assert.Equal(A, _sent.Dequeue().Target);
+
+        Run(190);
+        Assert.Empty(_sent);
+        _router.Accept(put, 2, remaining: null);
+        Assert.Equal(A, _sent.Dequeue().Target);
+        Run(30);
+        Assert.Equal([B, B], _sent.Select(attempt => attempt.Target));
+    }
+
+    [Fact]
+    public void Slow_write_should_not_be_hedged_early_while_its_owner_answers_probes()
+    {
+        HangOwnerUnderSettledRing();
+        _hung.Clear();
+        Put();
+
+        Run(500);
+
+        Assert.Equal(A, Assert.Single(_sent).Target);
+    }
+
+    private void HangOwnerUnderSettledRing()
+    {
+        Wait(StalledOwners.SettlingFactor * 200);
+        _hung.Add(A);
+    }
+
     /// <summary>Makes all keys strong, and returns one that is moving to at least two new members.</summary>
     private string JoinUnreachableOwners()
     {

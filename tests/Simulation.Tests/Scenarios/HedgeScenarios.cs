@@ -99,6 +99,27 @@ public sealed class HedgeScenarios
         Assert.Equal("B", Assert.Single(retry.Attempts).Node.Name);
     }
 
+    [Fact]
+    public void Attempt_that_was_hedged_early_should_not_replace_a_later_write_to_one_replica()
+    {
+        var first = _cluster.Put(_key, "hedged");
+        var write = (WriteRequest)first.Request;
+        _cluster.CutOff("A");
+        _cluster.Send<Written>("B", new Call { Request = write with { WriteId = write.WriteId!.Value.AsRetry() }, Write = first.Write });
+        _cluster.Send<Written>("A", _cluster.Put(_key, "later", w: 1));
+        _cluster.Heal();
+
+        // Shorter than the usual limit of a first attempt.
+        write.DelayMilliseconds = 25;
+        write.ReceivedAt = Monotonic.Milliseconds(_cluster["A"].Time);
+        ClientReply? reply = null;
+        _cluster["A"].Coordinate(first, write, 250, response => reply = response);
+        _cluster.Settle();
+
+        Assert.True(Assert.IsType<NotReady>(reply).IsOverdue);
+        Assert.Contains("later", _cluster.ReadAll("B", _key));
+    }
+
     private IEnumerable<string> ResumeAndRead()
     {
         _cluster["A"].Resume();

@@ -14,6 +14,7 @@ internal sealed class ShippedClient : IClientPort
     private readonly WriteIdSource _writeIds;
     private readonly Dictionary<string, SimClientLane> _lanes = [];
     private readonly Dictionary<PendingRequest, Action<ClientReply>> _callers = [];
+    private readonly HashSet<WriteId> _earlyHedges = [];
     private bool _isClosed;
 
     public ShippedClient(Simulation simulation, AkkaKvOptions? options = null)
@@ -39,6 +40,12 @@ internal sealed class ShippedClient : IClientPort
     /// <summary>True to pass every request through a node's router, as if it had arrived over HTTP.</summary>
     public bool IsAlwaysRouted { get; init; }
 
+    /// <summary>True to send frames without a clock. As over HTTP, only retry marks then protect against a late attempt.</summary>
+    public bool HidesDelays { get; init; }
+
+    /// <summary>Plants a bug: nodes receive the early hedge of a write without the retry flag.</summary>
+    public bool OmitsEarlyRetryFlags { get; init; }
+
     public void Send(ClientRequest request, Action<ClientReply> reply)
     {
         if (request is WriteRequest { WriteId: null } write) request = write with { WriteId = _writeIds.Next() };
@@ -59,16 +66,31 @@ internal sealed class ShippedClient : IClientPort
         }
     }
 
+    /// <summary>Lets the ring settle and deletes missing keys, after which the client and the routers bypass stalled owners.</summary>
+    public void WarmUpWrites()
+    {
+        _simulation.Wait(StalledOwners.SettlingFactor * SimRouterPort.FailoverMilliseconds);
+        for (var write = 0; write < 70; write++)
+        {
+            Send(new Delete($"missing{write}"), _ => { });
+            _simulation.RunUntil(() => _callers.Count == 0, "a delete was answered");
+        }
+    }
+
     public void Close() => _isClosed = true;
 
     string IClientPort.AddressOf(ClientRingMember member) => $"{member.Host}:1";
 
     void IClientPort.Hello(string address, LaneHello hello)
     {
-        if (_simulation.NodeOf(address.Split(':')[0]) is { IsUp: true } node) _lanes[address] = new SimClientLane(node, hello, Receive) { Alter = Alter, IsAlwaysRouted = IsAlwaysRouted };
+        if (_simulation.NodeOf(address.Split(':')[0]) is { IsUp: true } node) _lanes[address] = new SimClientLane(node, hello, Receive) { Alter = AsReceived, IsAlwaysRouted = IsAlwaysRouted };
     }
 
-    void IClientPort.Send(LaneLink link, IProtocolMessage message) => _lanes[link.Address].Send(message);
+    void IClientPort.Send(LaneLink link, IProtocolMessage message)
+    {
+        NoteEarlyHedges();
+        _lanes[link.Address].Send(HidesDelays && message is LaneFrame frame ? frame.ToOwned() with { PhysicalMilliseconds = 0 } : message);
+    }
 
     void IClientPort.Probe(HttpLink link) => throw new SimulationFault("A client without endpoints used HTTP.");
 
@@ -80,6 +102,21 @@ internal sealed class ShippedClient : IClientPort
         if (request is { Kind: MessageKind.Get, Attempts: > 1, BackoffCount: 0 }) _simulation.Checker.Cover("client hedged a read");
         _simulation.Events.After(0, () => caller(reply));
     }
+
+    private void NoteEarlyHedges()
+    {
+        foreach (var request in _callers.Keys)
+        {
+            if (request is not { WritesOneKey: true, Hedged: { Link.Responsiveness: Responsiveness.Stalled } attempt }) continue;
+            var write = (WriteRequest)ProtocolCodec.Decode(request.Kind, attempt.Body);
+            if (_earlyHedges.Add(write.WriteId!.Value)) _simulation.Checker.Cover("client hedged a write early");
+        }
+    }
+
+    private IProtocolMessage AsReceived(IProtocolMessage message) =>
+        OmitsEarlyRetryFlags && message is WriteRequest { WriteId: { } id } write && _earlyHedges.Contains(id.AsFirst())
+            ? write with { WriteId = id.AsFirst() }
+            : Alter(message);
 
     private void Receive(IProtocolMessage message)
     {

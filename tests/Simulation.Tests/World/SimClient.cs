@@ -50,6 +50,7 @@ internal sealed class SimClient
     {
         if (Library is not null)
         {
+            if (Library.HidesDelays) _simulation.Oracle.Abandoned(call);
             Library.Send(call.Request, reply =>
             {
                 if (reply is RequestTimeout) Next();

@@ -52,7 +52,7 @@ internal sealed class Simulation
     private int _lastWrite;
     private int _requests;
     private bool _isListing;
-    private bool _usesShippedClient;
+    private ShippedClient? _library;
 
     private Simulation(
         int seed, Faults? faults, IReadOnlyList<string> names, int replicas, int writeQuorum, int readQuorum,
@@ -255,7 +255,7 @@ internal sealed class Simulation
     }
 
     /// <summary>Runs a seed whose requests go through a <see cref="ShippedClient"/>. Only what clients observe is checked.</summary>
-    public static IReadOnlyDictionary<string, int> RunShippedClient(int seed, Action<string>? trace)
+    public static IReadOnlyDictionary<string, int> RunShippedClient(int seed, Action<string>? trace, bool omitsEarlyRetryFlags = false)
     {
         var shape = new Chance(seed ^ 0x5eed);
         var faults = (shape.Of(0.4) ? Faults.None : Faults.Draw(new Chance(seed))) with
@@ -266,7 +266,7 @@ internal sealed class Simulation
         if (seed % 5 == 0) faults = faults.WithCrowd(shape);
         var simulation = With(faults, seed, shape.Between(3, 5), isTraced: trace is not null, isModelled: false);
         simulation.HasShortHistories = true;
-        simulation._usesShippedClient = true;
+        simulation._library = new ShippedClient(simulation) { HidesDelays = shape.Of(0.3), OmitsEarlyRetryFlags = omitsEarlyRetryFlags };
         return Run(simulation, trace);
     }
 
@@ -486,17 +486,17 @@ internal sealed class Simulation
             : [.. Enumerable.Range(0, _isListing ? 12 : Chance.Between(1, 4)).Select(number => Chance.Of(0.35) ? $"last{number}" : number % 2 == 1 ? $"each{number}" : $"key{number}")];
         var count = HasShortHistories ? Chance.Between(2, 3) : Chance.Between(2, 6);
         if (Faults.CrowdSize > 0) count = Faults.CrowdSize;
-        var library = _usesShippedClient ? new ShippedClient(this) : null;
-        library?.WarmUp(reads: 80 * Nodes.Length);
+        _library?.WarmUp(reads: 80 * Nodes.Length);
+        _library?.WarmUpWrites();
         var clients = Enumerable.Range(0, count)
-            .Select(_ => new SimClient(this, HasShortHistories ? Keys.Length * RequestsPerKey / count : Chance.Between(10, 40)) { Library = library })
+            .Select(_ => new SimClient(this, HasShortHistories ? Keys.Length * RequestsPerKey / count : Chance.Between(10, 40)) { Library = _library })
             .ToList();
         var faults = new FaultSchedule(this);
         faults.Begin();
         foreach (var client in clients) client.Next();
         if (_isListing) new SimLister(this).Next();
         RunUntil(() => clients.TrueForAll(client => client.IsDone), "all clients were done");
-        library?.Close();
+        _library?.Close();
 
         var drawn = Faults;
         Faults = Faults.None;

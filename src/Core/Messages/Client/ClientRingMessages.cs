@@ -34,6 +34,9 @@ public sealed record ClientPartition(ImmutableArray<int> Owners);
 public sealed record ClientRing(long Epoch, ImmutableArray<ClientRingMember> Members, ImmutableArray<ClientPartition> Partitions)
     : ClientReply
 {
+    /// <summary>The default W; 0 from a release whose routers would forward an early hedge back to the stalled node.</summary>
+    internal int WriteQuorum { get; init; }
+
     /// <summary>The client's view of a ring, without lane ports.</summary>
     public static ClientRing Of(RingDocument ring) => Of(ring, _ => 0);
 
@@ -46,7 +49,10 @@ public sealed record ClientRing(long Epoch, ImmutableArray<ClientRingMember> Mem
                 LanePort = lanePortOf(member.ReplicaId),
             }),
         ],
-        [.. ring.Partitions.Select(partition => new ClientPartition(partition.Readers))]);
+        [.. ring.Partitions.Select(partition => new ClientPartition(partition.Readers))])
+    {
+        WriteQuorum = ring.WriteQuorum,
+    };
 
     /// <summary>Formats a summary for logs.</summary>
     public override string ToString() => $"{nameof(ClientRing)} {{ {Epoch}, {Members.Length} members, {Partitions.Length} partitions }}";

@@ -19,6 +19,7 @@ internal enum ReadSender
 /// Observation        Effect      Ends
 /// RecordLatency      Slow        when background probes show that the median has recovered
 /// SetSilent          Silent      when the SilenceDetector says so
+/// SetStalled         Doubtful    when the SilenceDetector says so
 /// OnOvertaken        Doubtful    with the response, or after a second
 /// OnLagged           Doubtful    after five seconds
 /// OnRefusedWork      Doubtful    after five seconds
@@ -179,12 +180,18 @@ internal sealed class PeerRanking(IPeerView peers, TimeProvider time)
         lock (_gate) DoubtsOf(peer).IsSilent = isSilent;
     }
 
+    /// <inheritdoc cref="SetSilent"/>
+    public void SetStalled(ReplicaId peer, bool isStalled)
+    {
+        lock (_gate) DoubtsOf(peer).IsStalled = isStalled;
+    }
+
     /// <summary>Discards the verdicts of a detector that has stopped.</summary>
     public void ClearSilence()
     {
         lock (_gate)
         {
-            foreach (var doubts in _doubts.Values) doubts.IsSilent = false;
+            foreach (var doubts in _doubts.Values) doubts.IsSilent = doubts.IsStalled = false;
         }
     }
 
@@ -260,6 +267,8 @@ internal sealed class PeerRanking(IPeerView peers, TimeProvider time)
 
         public bool IsSilent { get; set; }
 
+        public bool IsStalled { get; set; }
+
         public OvertakenRead? Overtaken { get; set; }
 
         public long LaggingUntil { get; set; } = long.MinValue;
@@ -271,7 +280,7 @@ internal sealed class PeerRanking(IPeerView peers, TimeProvider time)
         public ReplicaHealth HealthAt(long now)
         {
             var health = ReplicaHealth.Responsive;
-            if (OwesResponseAt(now) || now < LaggingUntil || now < RefusingUntil) health |= ReplicaHealth.Doubtful;
+            if (IsStalled || OwesResponseAt(now) || now < LaggingUntil || now < RefusingUntil) health |= ReplicaHealth.Doubtful;
             if (IsSlow) health |= ReplicaHealth.Slow;
             if (IsSilent) health |= ReplicaHealth.Silent;
             return health;

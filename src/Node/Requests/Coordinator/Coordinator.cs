@@ -78,6 +78,9 @@ internal sealed class Coordinator : IRegisterPort
     /// <summary>When <see cref="Ring"/> last changed, in monotonic milliseconds.</summary>
     public long RingAdoptedAt { get; private set; }
 
+    /// <summary>When a write without a majority last requested a dot, in monotonic milliseconds (<see cref="OverdueWrites"/>).</summary>
+    public long LastMinorityWriteAt { get; set; } = long.MinValue;
+
     /// <summary>
     /// Runs CASPaxos for strong keys, each of which is a replicated <see cref="Register"/>. It exists once there is a ring.
     /// </summary>

@@ -88,7 +88,7 @@ internal sealed class CoordinatorSelector<TClient>
         && (!_staysLocal || AreNeighbors(_environment.Self, replica));
 
     private bool IsAvoided(ReplicaId replica) =>
-        _ranking.IsSilent(replica) || (_ranking.OwesResponse(replica) && _routed.IsOrdinaryRead(_ring));
+        _ranking.IsSilent(replica) || _routed.Bypassed == replica || (_ranking.OwesResponse(replica) && _routed.IsOrdinaryRead(_ring));
 
     /// <summary>Nodes do not agree on when a key returns to a peer, so the coordinators of a strong key would compete.</summary>
     private bool IsStarting(ReplicaId replica) =>

@@ -33,12 +33,11 @@ internal interface IRequestRouterPort<TClient>
 /// without a context or condition can still overwrite a later write. An owner that became unreachable may have applied it, so a failure at
 /// the next owner proves nothing: the client gets success or <see cref="RequestTimeout"/>. The exception is a failure on a strong key that
 /// proves that no attempt took effect, such as a failed condition recorded under the write ID.</para>
-/// <para>When an owner goes silent (<see cref="SilenceDetector{TNode}"/>), its requests are hedged to the next owner, and new ones avoid
-/// it. The silent owner may still run its attempt after the client has moved on. That is harmless only if a retry was acknowledged,
-/// because an ordinary key remembers retries but not first attempts. So a retry must never be left behind: the client gets the
-/// hedge's response rather than the faster one, a retry on an ordinary key is not hedged, and a write that arrives as a retry is forwarded
-/// only to an owner that has just answered a probe. If the hedge is rejected, the request goes back to waiting for the silent owner.</para>
-/// <para>A forwarded read of an ordinary key is hedged much sooner (<see cref="HedgePolicy"/>), and the first result wins.</para>
+/// <para>When an owner goes silent (<see cref="PeerProbes"/>), its requests are hedged to the next owner, and new ones avoid it. A retry
+/// must never be left behind (<see cref="HedgedAttempts{TRequest, TAttempt}"/>), so a write that arrives as a retry is forwarded only to an
+/// owner that has just answered a probe.</para>
+/// <para>On ordinary keys, a forwarded read is hedged much sooner (<see cref="HedgePolicy"/>), and so are most writes
+/// (<see cref="StalledOwners"/>).</para>
 /// <para>A coordinator that answers a default read with a sloppy quorum may be the only node that cannot reach the other owners, as just
 /// after its start. Unless those are known to be down, the router keeps that response while it briefly tries other coordinators.</para>
 /// <para>Owners in other data centers are tried last, and only if <see cref="DataCenterScope"/> allows it.</para>
@@ -56,27 +55,18 @@ internal sealed class RequestRouter<TClient>
     /// <summary>Coordinators enforce the deadline. The router times out a request only after this additional delay.</summary>
     private const long GraceMilliseconds = 100;
 
-    /// <summary>A replica of any release answers a read of a missing key, normally from memory.</summary>
-    private static readonly ReplicaRead _probe = new("\0probe"u8.ToArray());
-
     private readonly RequestRouterEnvironment _environment;
     private readonly RequestEntry _entry;
     private readonly IRequestRouterPort<TClient> _port;
     private readonly Dictionary<ulong, RoutedRequest<TClient>> _inFlight = [];
     private readonly List<RoutedRequest<TClient>> _expired = [];
-
-    /// <summary>The requests that have a <see cref="RoutedRequest{TClient}.Hedged"/> attempt, by that attempt's number.</summary>
-    private readonly Dictionary<ulong, RoutedRequest<TClient>> _hedged = [];
-
-    /// <summary>The number of each peer's outstanding probe.</summary>
-    private readonly Dictionary<ReplicaId, ulong> _probes = [];
-
-    /// <summary>The peers that have not answered a probe since <see cref="OnPeerQuiet"/>.</summary>
-    private readonly HashSet<ReplicaId> _quiet = [];
+    private readonly HedgedAttempts<RoutedRequest<TClient>, RoutedAttempt> _hedged = new();
     private readonly List<RoutedRequest<TClient>> _slowReads = [];
     private readonly List<RoutedRequest<TClient>> _restarting = [];
     private readonly HedgePolicy _hedging;
+    private readonly PeerProbes _probes;
     private readonly SilenceDetector<ReplicaId> _silence;
+    private readonly StalledOwners _stalled;
     private readonly CoordinatorSelector<TClient> _selector;
     private readonly RegisterWriters _writers;
     private Ring? _ring;
@@ -89,7 +79,9 @@ internal sealed class RequestRouter<TClient>
         _port = port;
         _entry = new RequestEntry(environment);
         _hedging = new HedgePolicy(environment.HedgeFloorMilliseconds);
-        _silence = new SilenceDetector<ReplicaId>(environment.FailoverAfterMilliseconds, ConnectedPeers, SendProbe, OnSilenceChanged);
+        _probes = new PeerProbes(environment.FailoverAfterMilliseconds, ConnectedPeers, SendProbe, OnResponsivenessChanged);
+        _silence = _probes.Silence;
+        _stalled = new StalledOwners(environment, _silence);
         _selector = new CoordinatorSelector<TClient>(environment);
         _writers = new RegisterWriters(environment.Time);
     }
@@ -98,7 +90,7 @@ internal sealed class RequestRouter<TClient>
     public int Count => _inFlight.Count;
 
     /// <summary>True if <see cref="Sweep"/> has nothing to do.</summary>
-    public bool IsIdle => _inFlight.Count == 0 && _quiet.Count == 0;
+    public bool IsIdle => _inFlight.Count == 0 && _probes.IsIdle;
 
     /// <summary>The current ring; null until the cluster has formed. Setting it reroutes requests that were waiting for it.</summary>
     public Ring? Ring
@@ -163,7 +155,7 @@ internal sealed class RequestRouter<TClient>
     public void OnResponse(ulong number, IProtocolMessage response)
     {
         if (_inFlight.TryGetValue(number, out var routed)) HandleResponse(routed, response);
-        else if (_hedged.TryGetValue(number, out routed)) OnHedgedResponse(routed, response);
+        else if (_hedged.OnResponse(number, response) is { } read) OnHedgedResult(read, response);
         else if (response is ReplicaReply reply) OnProbeResponse(number, reply);
         else _environment.Ranking.OnLateResponse(ReadSender.Router, number, response);
     }
@@ -174,15 +166,14 @@ internal sealed class RequestRouter<TClient>
     /// </summary>
     public void OnPeerQuiet(ReplicaId peer)
     {
-        if (_ring is not null && _environment.IsWarm() && _environment.IsReachable(peer) && _quiet.Add(peer)) _silence.ProbeNow(peer, Now);
+        if (_ring is not null && _environment.IsWarm() && _environment.IsReachable(peer)) _probes.OnPeerQuiet(peer, Now);
     }
 
     /// <summary>Fails over all requests that were sent to a replica whose connection was lost.</summary>
     public void OnPeerLost(ReplicaId replica)
     {
-        _probes.Remove(replica);
-        _silence.Forget(replica);
-        foreach (var routed in _hedged.Values.Where(routed => routed.Hedged!.Target == replica).ToList()) ForgetHedged(routed);
+        _probes.OnPeerLost(replica);
+        _hedged.ForgetAll(attempt => attempt.Target == replica);
         foreach (var routed in _inFlight.Values.Where(routed => routed.Target == replica).ToList())
         {
             Abandon(routed);
@@ -208,9 +199,9 @@ internal sealed class RequestRouter<TClient>
         foreach (var routed in _restarting) Restart(routed);
         _restarting.Clear();
         HedgeSlowReads(now);
-        _quiet.RemoveWhere(peer => !_environment.IsReachable(peer) || _silence.IsSilent(peer));
-        foreach (var peer in _quiet) _silence.Expect(peer);
-        _silence.Tick(now);
+        _silence.StallLimit = _stalled.LimitUnder(_ring, now - _ringAdoptedAt);
+        _probes.Tick(now, _environment.IsReachable);
+        if (_silence.IsAnyUnresponsive) BypassStalledOwners(now);
     }
 
     /// <summary>Releases the permits of the requests in flight, which get no response. This must be the last call.</summary>
@@ -218,9 +209,6 @@ internal sealed class RequestRouter<TClient>
     {
         foreach (var routed in _inFlight.Values) _environment.Admission.Release(routed.Permit);
     }
-
-    private static bool IsReadResult(IProtocolMessage response) =>
-        response is ClientReply and not (RequestFailure or ContendedRead) && !SloppyReads.IsSloppy(response);
 
     /// <summary>False for a paced key, which is slow at every owner.</summary>
     private bool IsFirstForwardedRead(RoutedRequest<TClient> routed) =>
@@ -239,12 +227,19 @@ internal sealed class RequestRouter<TClient>
         _slowReads.Clear();
     }
 
-    private void OnHedgedResponse(RoutedRequest<TClient> routed, IProtocolMessage response)
+    private void BypassStalledOwners(long now)
     {
-        routed.Hedged!.Response = response;
-        if (routed.Request is not Get || !IsReadResult(response)) return;
+        foreach (var routed in _inFlight.Values.Where(routed => _stalled.OwnerToBypass(routed, _ring!) == routed.Target).ToList())
+        {
+            if (routed.IsAwaitingProbe) Route(routed);
+            else if (routed.HedgeCount == 0 && CanHedge(routed) && _stalled.Policy.TryHedge(now - routed.SentAt, now)) Hedge(routed);
+        }
+    }
+
+    private void OnHedgedResult(RoutedRequest<TClient> routed, IProtocolMessage response)
+    {
         _hedging.RecordLatency(Now - routed.ReceivedAt);
-        Finish(routed, MarkIfRemote(routed, (ClientReply)response, routed.Hedged.Target));
+        Finish(routed, MarkIfRemote(routed, (ClientReply)response, routed.Hedged!.Target));
     }
 
     private void HandleResponse(RoutedRequest<TClient> routed, IProtocolMessage response)
@@ -254,6 +249,7 @@ internal sealed class RequestRouter<TClient>
         {
             _silence.Overloaded(Now);
             _hedging.OnOverloaded();
+            _stalled.Policy.OnOverloaded(Now);
         }
 
         routed.IsPending = false;
@@ -293,7 +289,7 @@ internal sealed class RequestRouter<TClient>
                 WithdrawHedge(routed);
                 break;
             // This owner wrote nothing, but an earlier one may have.
-            case RequestFailure { Outcome: AttemptOutcome.NotApplied } when routed is { IsUncertain: true, Hedged: not null }:
+            case RequestFailure rejection when HedgedAttempts.IsRejectedHedge(routed, rejection):
                 WithdrawHedge(routed);
                 break;
             case RequestFailure { Outcome: not AttemptOutcome.Final } failure when routed.IsUncertain:
@@ -307,6 +303,7 @@ internal sealed class RequestRouter<TClient>
                 break;
             case ClientReply reply:
                 if (reply is not Overloaded && IsFirstForwardedRead(routed)) _hedging.RecordLatency(Now - routed.ReceivedAt);
+                if (reply is not RequestFailure && routed.IsForStrongKey == false) _stalled.Policy.RecordLatency(Now - routed.SentAt);
                 if (routed is { Request: Get, Hedged: { Response: null } lost })
                     _environment.Ranking.OnOvertaken(lost.Target, ReadSender.Router, lost.Number, Now);
                 Finish(routed, MarkIfRemote(routed, reply, routed.Target));
@@ -366,6 +363,8 @@ internal sealed class RequestRouter<TClient>
             return;
         }
 
+        routed.SentAt = isRepeated ? Now : routed.ReceivedAt;
+        routed.Bypassed = _stalled.OwnerToBypass(routed, _ring);
         while (_selector.Select(routed, _ring) is { } target)
         {
             routed.Target = PrepareLocalRead(routed, target) ? _environment.Self : target;
@@ -419,8 +418,8 @@ internal sealed class RequestRouter<TClient>
     /// <summary>Confirms that a write is still wanted (<see cref="OverdueWrites"/>).</summary>
     private void ResendOverdue(RoutedRequest<TClient> routed, RequestFailure failure)
     {
-        if (WriteRetries.IsResentAsRetry(++routed.OverdueCount)) MarkAsRetry(routed);
-        if (failure is RequestTimeout) MarkUncertain(routed);
+        if (WriteRetries.IsResentAsRetry(++routed.OverdueCount)) routed.MarkAsRetry();
+        if (failure is RequestTimeout) _hedged.Abandon(routed);
         else routed.Failure = failure;
         if (Now >= routed.Deadline) Finish(routed, DeadlineExceeded(routed));
         else Route(routed);
@@ -429,53 +428,41 @@ internal sealed class RequestRouter<TClient>
     /// <summary>Stops waiting for the current attempt, which may still take effect.</summary>
     private void Abandon(RoutedRequest<TClient> routed)
     {
-        // A write that is waiting for a ring or a probe is not at its target, so only pending writes become uncertain.
-        if (routed is { IsPending: true, Request: WriteRequest })
-        {
-            // If the attempt were sent later, its coordinator could not tell its age.
-            if (routed.IsForStrongKey == false) _port.Withdraw(routed);
-            MarkUncertain(routed);
-        }
+        // A request that is waiting for a ring or a probe is not at its target.
+        if (!routed.IsPending) return;
+        StopWaiting(routed);
+        _hedged.Abandon(routed);
+        if (routed.Request is StepVector) routed.IsUncertain = true;
+    }
 
-        if (routed is { IsPending: true, Request: StepVector }) routed.IsUncertain = true;
+    private void StopWaiting(RoutedRequest<TClient> routed)
+    {
+        // If the attempt were sent later, its coordinator could not tell its age.
+        if (routed.IsForStrongKey == false) _port.Withdraw(routed);
         routed.IsPending = false;
-    }
-
-    private void MarkUncertain(RoutedRequest<TClient> routed)
-    {
-        ForgetHedged(routed);
-        routed.IsUncertain = true;
-        MarkAsRetry(routed);
-    }
-
-    private static void MarkAsRetry(RoutedRequest<TClient> routed)
-    {
-        var write = (WriteRequest)routed.Request;
-        routed.Request = write with { WriteId = write.WriteId!.Value.AsRetry() };
     }
 
     private IEnumerable<ReplicaId> ConnectedPeers() =>
         _ring!.Members.Select(member => member.ReplicaId).Where(id => id != _environment.Self && _environment.IsReachable(id));
 
-    private void SendProbe(ReplicaId peer) =>
-        _port.Probe(peer, _probes[peer] = ++_lastNumber, _probe, Now + (long)RequestLimits.MaximumTimeout.TotalMilliseconds);
+    private ulong SendProbe(ReplicaId peer, ReplicaRequest probe)
+    {
+        var number = ++_lastNumber;
+        _port.Probe(peer, number, probe, Now + (long)RequestLimits.MaximumTimeout.TotalMilliseconds);
+        return number;
+    }
 
     private void OnProbeResponse(ulong number, ReplicaReply reply)
     {
-        // These rejections can come from this node's end of the lane.
-        if (reply is ReplicaRefusal { Reason: RefusalReason.Unreachable or RefusalReason.Overloaded }) return;
-        var (peer, probe) = _probes.FirstOrDefault(probe => probe.Value == number);
-        if (probe != number) return;
-        _probes.Remove(peer);
-        _quiet.Remove(peer);
-        _silence.ProbeAnswered(peer, Now);
+        if (_probes.OnResponse(number, reply, Now) is not { } peer) return;
         foreach (var routed in _inFlight.Values.Where(routed => routed.IsAwaitingProbe && routed.Target == peer).ToList()) Route(routed);
     }
 
-    private void OnSilenceChanged(ReplicaId peer, bool isSilent)
+    private void OnResponsivenessChanged(ReplicaId peer, Responsiveness verdict)
     {
-        _environment.Ranking.SetSilent(peer, isSilent);
-        if (!isSilent) return;
+        _environment.Ranking.SetSilent(peer, verdict == Responsiveness.Silent);
+        _environment.Ranking.SetStalled(peer, verdict == Responsiveness.Stalled);
+        if (verdict != Responsiveness.Silent) return;
         foreach (var routed in _inFlight.Values.Where(routed => routed.Target == peer).ToList())
         {
             if (routed.IsAwaitingProbe) Route(routed);
@@ -485,8 +472,7 @@ internal sealed class RequestRouter<TClient>
     }
 
     private bool CanHedge(RoutedRequest<TClient> routed) =>
-        routed.IsPending && Now < routed.Deadline
-        && (routed.IsForStrongKey == true || routed.Request is not WriteRequest { WriteId.IsRetry: true })
+        routed.IsPending && Now < routed.Deadline && HedgedAttempts.CanHedge(routed)
         && (routed.HedgeCount < MostSilentOwners(routed) || routed.IsOrdinaryRead(_ring!))
         && _selector.HasResponsiveOwner(routed, _ring!);
 
@@ -498,31 +484,19 @@ internal sealed class RequestRouter<TClient>
     {
         _environment.Meters.Hedges.Add(1);
         routed.HedgeCount++;
-        var attempt = routed.IsUncertain ? null : new HedgedAttempt(routed.Number, routed.Request, routed.Target, routed.RingEpoch);
-        ForgetHedged(routed);
-        Abandon(routed);
-        routed.Hedged = attempt;
-        if (attempt is not null) _hedged.Add(attempt.Number, routed);
+        StopWaiting(routed);
+        _hedged.Hedge(routed);
         (routed.Tried ??= []).Add(routed.Target);
         Route(routed);
     }
 
-    /// <summary>No attempt since the hedge has had any effect, so the hedged attempt alone decides the outcome.</summary>
     private void WithdrawHedge(RoutedRequest<TClient> routed)
     {
-        var attempt = routed.Hedged!;
-        ForgetHedged(routed);
         _inFlight.Remove(routed.Number);
+        var attempt = _hedged.Withdraw(routed);
         _inFlight.Add(attempt.Number, routed);
-        (routed.Number, routed.Request, routed.Target, routed.RingEpoch) = attempt;
-        (routed.IsUncertain, routed.IsPending) = (false, true);
+        routed.IsPending = true;
         if (attempt.Response is { } response) HandleResponse(routed, response);
-    }
-
-    private void ForgetHedged(RoutedRequest<TClient> routed)
-    {
-        if (routed.Hedged is { } attempt) _hedged.Remove(attempt.Number);
-        routed.Hedged = null;
     }
 
     private RequestFailure NoCoordinatorLeft(RoutedRequest<TClient> routed)
@@ -559,7 +533,7 @@ internal sealed class RequestRouter<TClient>
     private void Finish(RoutedRequest<TClient> routed, ClientReply reply)
     {
         _inFlight.Remove(routed.Number);
-        ForgetHedged(routed);
+        _hedged.Forget(routed);
         if (routed.HasPooledWriteId) _writers.Return(((WriteRequest)routed.Request).WriteId!.Value);
         if (reply is RequestFailure && routed.Sloppy is { } sloppy) reply = sloppy.Reply;
         reply = _entry.Complete(routed.Request, reply, _ring!);

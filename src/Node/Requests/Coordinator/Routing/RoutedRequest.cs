@@ -3,7 +3,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>A request in flight at a <see cref="RequestRouter{TClient}"/>. Only the router modifies it.</summary>
-internal sealed class RoutedRequest<TClient>
+internal sealed class RoutedRequest<TClient> : IHedgeableRequest<RoutedAttempt>
 {
     /// <summary>The number of the latest attempt.</summary>
     public ulong Number { get; set; }
@@ -33,6 +33,12 @@ internal sealed class RoutedRequest<TClient>
     /// <summary>The node of the latest attempt.</summary>
     public ReplicaId Target { get; set; }
 
+    /// <summary>When the latest attempt began, in monotonic milliseconds.</summary>
+    public long SentAt { get; set; }
+
+    /// <summary>A stalled owner that the write's next attempt should avoid; usually null.</summary>
+    public ReplicaId? Bypassed { get; set; }
+
     /// <summary>The ring epoch of the latest attempt.</summary>
     public long RingEpoch { get; set; }
 
@@ -48,8 +54,7 @@ internal sealed class RoutedRequest<TClient>
     /// <summary>True while the request waits for <see cref="Target"/> to answer a probe.</summary>
     public bool IsAwaitingProbe { get; set; }
 
-    /// <summary>The attempt that a hedge has replaced, for as long as no other attempt can have taken effect.</summary>
-    public HedgedAttempt? Hedged { get; set; }
+    public RoutedAttempt? Hedged { get; set; }
 
     /// <summary>How many attempts have been left running at slow or silent coordinators.</summary>
     public int HedgeCount { get; set; }
@@ -72,16 +77,31 @@ internal sealed class RoutedRequest<TClient>
     /// <summary>The first response to a read that had a sloppy quorum; usually null.</summary>
     public SloppyResponse? Sloppy { get; set; }
 
+    public bool IsWrite => Request is WriteRequest;
+
+    public bool IsFirstAttempt => Request is WriteRequest { WriteId.IsRetry: false };
+
+    public bool IsDeduplicated => IsForStrongKey == true;
+
     /// <summary>True if a second coordinator is harmless. That of a strong key could start a competing Paxos round.</summary>
     public bool IsOrdinaryRead(Ring ring) => Request is Get get && !ring.Conflicts.IsStrong(get.Key.Span);
+
+    public bool IsReadResult(IProtocolMessage response) =>
+        Request is Get && response is ClientReply and not (RequestFailure or ContendedRead) && !SloppyReads.IsSloppy(response);
+
+    public void MarkAsRetry()
+    {
+        var write = (WriteRequest)Request;
+        Request = write with { WriteId = write.WriteId!.Value.AsRetry() };
+    }
+
+    public RoutedAttempt SaveAttempt() => new(Number, Request, Target, RingEpoch);
+
+    public void Restore(RoutedAttempt attempt) => (Number, Request, Target, RingEpoch) = attempt;
 }
 
 /// <summary>The response that a client gets if no coordinator finds a quorum of owners by a time, in monotonic milliseconds.</summary>
 internal sealed record SloppyResponse(ClientReply Reply, long DueAt);
 
-/// <summary>An attempt at a silent coordinator. The request returns to it if the hedge is rejected.</summary>
-internal sealed record HedgedAttempt(ulong Number, IProtocolMessage Request, ReplicaId Target, long RingEpoch)
-{
-    /// <summary>The coordinator's response, if it arrived while the hedge was in flight.</summary>
-    public IProtocolMessage? Response { get; set; }
-}
+/// <summary>A router's attempt, as it was sent to a coordinator.</summary>
+internal sealed record RoutedAttempt(ulong Number, IProtocolMessage Request, ReplicaId Target, long RingEpoch) : HedgedAttempt(Number);

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Numerics;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -116,6 +117,11 @@ internal sealed class Replication
 
     /// <summary>True once the owners satisfy the consistency level without fallback nodes.</summary>
     public bool IsMetByOwners => _tally.IsQuorum(_acknowledged);
+
+    /// <summary>True if the write can be expected to succeed without a majority of the owners, and so to miss their retry marks.</summary>
+    public bool MayLackMajority =>
+        2 * BitOperations.PopCount(_reachable) <= _owners.Length
+        || 2 * _requirement.Groups[0].Required <= _requirement.Groups[0].Owners.Length;
 
     /// <summary>True once W slots can no longer be filled.</summary>
     public bool CannotReachQuorum => _tally.CannotReachQuorum;

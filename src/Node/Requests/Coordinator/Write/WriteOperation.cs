@@ -319,6 +319,7 @@ internal sealed class WriteOperation : Operation
         Coordinator.CancelRequests(this);
         var request = CreateDotRequest();
         request.QuorumSpace = QuorumSpace;
+        if (_replication.MayLackMajority) Coordinator.LastMinorityWriteAt = Coordinator.Now;
         if (ProtectedSince() is { } since) request.ProtectedSince = since;
         if (SpansDataCenters && _write.Policy != ConflictPolicy.LastWriteWins) OrderAcrossDataCenters(request);
         Coordinator.Send(this, Self, _replication.PlanLocalHints() is { Count: > 0 } hints ? request with { HintsFor = hints } : request);
@@ -344,8 +345,13 @@ internal sealed class WriteOperation : Operation
 
         // A write that already has a dot is returned as a timeout, which a released router would pass on to its client.
         if (_assigned is not null && !Environment.AllNodesSupport(NodeFeature.OverdueWrites)) return null;
-        return Environment.Overdue.ProtectedSince(_write.Request, Coordinator.Now, Environment.Clocks);
+        return Environment.Overdue.ProtectedSince(_write.Request, Coordinator.Now, Environment.Clocks, MayFollowEarlyHedge());
     }
+
+    /// <summary>True if this attempt may have been hedged early, and a write without a majority has run here since it was sent.</summary>
+    private bool MayFollowEarlyHedge() =>
+        Coordinator.LastMinorityWriteAt >= _write.Request.ReceivedAt - _write.Request.DelayMilliseconds
+        && !SpansDataCenters && WriteHedgePolicy.Covers(_write.Request, _owners.Length, Ring.Document.WriteQuorum);
 
     private void OnDotResponse(ReplicaReply reply)
     {
