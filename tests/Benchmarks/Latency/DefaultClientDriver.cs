@@ -1,12 +1,13 @@
 using AkkaKv.Protocol;
+using Microsoft.Extensions.Logging;
 
 namespace AkkaKv.Benchmarks;
 
 /// <summary>The client as an application uses it: configured with HTTP endpoints, and without consistency levels.</summary>
-internal sealed class DefaultClientDriver(IEnumerable<string> endpoints, bool isHttpOnly) : IClusterDriver
+internal sealed class DefaultClientDriver(IEnumerable<string> endpoints, bool isHttpOnly, ILoggerFactory log) : IClusterDriver
 {
     private readonly IAkkaKvClient _client =
-        AkkaKvCluster.Connect(new AkkaKvOptions { Endpoints = [.. endpoints], DisableDirectConnections = isHttpOnly });
+        AkkaKvCluster.Connect(new AkkaKvOptions { Endpoints = [.. endpoints], DisableDirectConnections = isHttpOnly, LoggerFactory = log });
 
     public int? Connections => null;
 

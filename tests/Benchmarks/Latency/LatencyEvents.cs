@@ -21,6 +21,8 @@ internal sealed class LatencyEvents(IFaultTarget servers, LatencyOptions options
 
     public static bool NeedsAkkaKv(string name) => name is Backup or HotKey or HotterKey;
 
+    public static bool RestartsNodes(string name) => name is "restart" or "nice-restart";
+
     public async Task<LatencyPhase> RunAsync(string name)
     {
         await servers.WaitUntilHealthyAsync(stop);

@@ -21,6 +21,9 @@ internal sealed record LatencyPhase(string Name, long From, long Until)
         if (HotWritesPerSecond is { } rate) yield return new Figure($"{Name}: writes of that key", rate, "ops/s", MoreIsBetter: true);
     }
 
+    public Figure HedgesOf(IEnumerable<long> times) =>
+        new($"{Name}: puts hedged by the client", times.Count(time => time >= From && time < Until), "puts", MoreIsBetter: false);
+
     public IEnumerable<string> CsvLinesOf(string system, IEnumerable<LatencySample> all) =>
         all.Where(Contains).OrderBy(sample => sample.DueAt).Select(sample => FormattableString.Invariant(
             $"{system},{Name},{sample.DueAt / 1e9:0.000},{(sample.IsWrite ? "put" : "get")},{sample.Milliseconds:0.00},{sample.Failure}"));

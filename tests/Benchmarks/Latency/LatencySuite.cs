@@ -12,6 +12,12 @@ internal sealed class LatencySuite
         ("compacted", "akkakv_storage_compaction_written_bytes_total"),
     ];
 
+    private static readonly (string Label, string Metric, string Unit)[] Hedging =
+    [
+        ("hedged by routers", "akkakv_requests_hedged_total", "requests"),
+        ("found siblings", "akkakv_siblings_found_count", "gets"),
+    ];
+
     private readonly LatencyOptions _options;
     private readonly List<(string Name, string? Program)> _systems;
     private readonly Report _report;
@@ -31,6 +37,7 @@ internal sealed class LatencySuite
             options.Rounds,
             new { options.Events, options.Rate, options.Rows, options.CalmSeconds, options.Seconds, options.IsHttpOnly }));
         _report.AddNote($"{options.Rows.Name}, {options.Rate} requests per second. The generator's lateness is part of each latency.");
+        if (options.ReleaseProgram is not null) _report.AddNote("Clients up to 0.4.0 do not report their hedges, which then count as 0.");
     }
 
     public static Task<int> RunAsync(LatencyOptions options)
@@ -71,16 +78,20 @@ internal sealed class LatencySuite
         List<LatencyPhase> phases = [];
         foreach (var name in _options.Events.Where(name => nodes is not null || !LatencyEvents.NeedsAkkaKv(name)))
         {
-            var before = name == LatencyEvents.Calm && nodes is not null ? await api.MetricsAsync(nodes.Nodes) : null;
+            var before = nodes is not null && !LatencyEvents.RestartsNodes(name) ? await api.MetricsAsync(nodes.Nodes) : null;
             phases.Add(await events.RunAsync(name));
             if (before is null) continue;
             var after = await api.MetricsAsync(nodes!.Nodes);
+            foreach (var (label, metric, unit) in Hedging)
+                _report.Add(keys, system, new Figure($"{name}: {label}", after.GetValueOrDefault(metric) - before.GetValueOrDefault(metric), unit, false));
+            if (name != LatencyEvents.Calm) continue;
             foreach (var (label, metric) in StorageWork)
                 _report.Add(keys, system, new Figure($"{name}: {label} by all nodes", (after[metric] - before[metric]) / 1e6, "MB", false));
         }
 
-        var samples = await load.StopAsync(stop);
+        var (samples, hedgeTimes) = await load.StopAsync(stop);
         foreach (var figure in phases.SelectMany(phase => phase.FiguresOf(samples))) _report.Add(keys, system, figure);
+        foreach (var phase in phases.Where(_ => nodes is not null)) _report.Add(keys, system, phase.HedgesOf(hedgeTimes));
         foreach (var (failure, count) in samples.Select(sample => sample.Failure).OfType<string>().CountBy(failure => failure))
             _report.AddFailure(keys, system, "requests", $"{count} failed with {failure}");
         if (_options.SamplesFile is { } csv) await File.AppendAllLinesAsync(csv, phases.SelectMany(phase => phase.CsvLinesOf(system, samples)), stop);

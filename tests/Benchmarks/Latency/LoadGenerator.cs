@@ -22,8 +22,9 @@ internal sealed class LoadGenerator(IClusterDriver driver, LoadRows rows)
     public static async Task<int> RunAsync()
     {
         var plan = JsonSerializer.Deserialize<LoadPlan>((await Console.In.ReadLineAsync())!)!;
+        using var hedges = new HedgeLog();
         await using IClusterDriver driver =
-            plan.IsEtcd ? new FailoverEtcdDriver(plan.Addresses) : new DefaultClientDriver(plan.Addresses, plan.IsHttpOnly);
+            plan.IsEtcd ? new FailoverEtcdDriver(plan.Addresses) : new DefaultClientDriver(plan.Addresses, plan.IsHttpOnly, hedges);
         var rows = new LoadRows(plan.Rows);
         await new DriverTarget(driver, rows).FillAsync(CancellationToken.None);
 
@@ -33,7 +34,7 @@ internal sealed class LoadGenerator(IClusterDriver driver, LoadRows rows)
 
         var stopped = OnOwnThread(() => Console.ReadLine());
         await OnOwnThread(() => generator.Pace(plan.Rate, stopped));
-        Console.WriteLine(JsonSerializer.Serialize(generator._samples));
+        Console.WriteLine(JsonSerializer.Serialize(new LatencyResult([.. generator._samples], hedges.Times)));
         return 0;
     }
 

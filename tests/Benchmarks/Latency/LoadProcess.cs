@@ -6,6 +6,9 @@ namespace AkkaKv.Benchmarks;
 /// <summary>What a <see cref="LoadGenerator"/> sends, and where.</summary>
 internal sealed record LoadPlan(IReadOnlyList<string> Addresses, bool IsEtcd, bool IsHttpOnly, RowSet Rows, int Rate);
 
+/// <summary>The requests of the open loop, and the times at which the client hedged a write, by <see cref="MonotonicClock"/>.</summary>
+internal sealed record LatencyResult(IReadOnlyList<LatencySample> Samples, IReadOnlyList<long> HedgeTimes);
+
 /// <summary>Runs a <see cref="LoadGenerator"/> in its own process, so that each build is measured with its own client.</summary>
 internal sealed class LoadProcess : IDisposable
 {
@@ -25,7 +28,7 @@ internal sealed class LoadProcess : IDisposable
     /// <summary>Loads the rows and starts the open loop. Returns the peak rate, in requests per second.</summary>
     public Task<double> StartAsync(LoadPlan plan, CancellationToken stop) => ExchangeAsync<double>(JsonSerializer.Serialize(plan), stop);
 
-    public Task<LatencySample[]> StopAsync(CancellationToken stop) => ExchangeAsync<LatencySample[]>("stop", stop);
+    public Task<LatencyResult> StopAsync(CancellationToken stop) => ExchangeAsync<LatencyResult>("stop", stop);
 
     public void Dispose()
     {
