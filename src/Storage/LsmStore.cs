@@ -64,7 +64,7 @@ public sealed class LsmStore : IStorageEngine
         Versions = new VersionSet(directory, options, _health, opened.Manifest, opened.View, report.LastSequence);
         _reader = new StoreReader(Versions);
         _logs = new LogRecycler(directory, options, _health);
-        var pageCache = new PageCachePolicy(options, directory.Cache, () => Versions.CommittedBytes);
+        var pageCache = new PageCachePolicy(options, directory.Cache, () => ((long)Versions.VisibleSequence, Versions.CommittedBytes));
         _flusher = new Flusher(directory, options, _health, Versions, _logs, pageCache);
         _compactions = new CompactionScheduler(directory, options, _health, Versions, _flusher, pageCache, time);
         _throttle = new WriteThrottle(options, _health, Versions, _compactions, time);

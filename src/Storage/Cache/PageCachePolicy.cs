@@ -12,11 +12,14 @@ namespace AkkaKv.Storage;
 /// </remarks>
 /// <param name="options">The store's options.</param>
 /// <param name="cache">Provides the size of the tables and the number of block reads.</param>
-/// <param name="committedBytes">Returns the store's total of committed bytes.</param>
-internal sealed class PageCachePolicy(StorageOptions options, TableCache cache, Func<long> committedBytes)
+/// <param name="committed">Returns the store's totals of committed rows and bytes.</param>
+internal sealed class PageCachePolicy(StorageOptions options, TableCache cache, Func<(long Rows, long Bytes)> committed)
 {
     /// <summary>Caching this much data and its compacted copies costs about as much CPU time as one read from the disk.</summary>
     public const int CommittedBytesPerRead = 8 << 10;
+
+    /// <summary>Keeps large values cached if they are read about as often as they are written.</summary>
+    public const int CommittedRowsPerRead = 2;
 
     /// <summary>With a node's default budget, tables of this multiple of its cache and memtables roughly fill the page cache.</summary>
     public const int TableBytesPerMemoryByte = 4;
@@ -53,11 +56,16 @@ internal sealed class PageCachePolicy(StorageOptions options, TableCache cache, 
         {
             var now = ReadTotals();
             var reads = now.BlockReads - _atWindowStart.BlockReads;
-            return now.CommittedBytes - _atWindowStart.CommittedBytes > reads * CommittedBytesPerRead;
+            return now.CommittedBytes - _atWindowStart.CommittedBytes > reads * CommittedBytesPerRead
+                && now.CommittedRows - _atWindowStart.CommittedRows > reads * CommittedRowsPerRead;
         }
     }
 
-    private Totals ReadTotals() => new(committedBytes(), cache.Misses);
+    private Totals ReadTotals()
+    {
+        var (rows, bytes) = committed();
+        return new Totals(rows, bytes, cache.Misses);
+    }
 
-    private readonly record struct Totals(long CommittedBytes, long BlockReads);
+    private readonly record struct Totals(long CommittedRows, long CommittedBytes, long BlockReads);
 }

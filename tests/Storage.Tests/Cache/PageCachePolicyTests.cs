@@ -17,6 +17,7 @@ public sealed class PageCachePolicyTests
     };
 
     private TableCache _cache = null!;
+    private long _committedRows;
     private long _committedBytes;
 
     [Theory]
@@ -31,6 +32,12 @@ public sealed class PageCachePolicyTests
         Assert.Equal(bypasses, FillAndFlush(policy, reads));
         Assert.Equal(bypasses, policy.Apply(_options).BypassesPageCache);
     }
+
+    [Theory]
+    [InlineData(4, true)]
+    [InlineData(5, false)]
+    public void Large_values_should_stay_cached_if_they_are_read_often(int reads, bool bypasses) =>
+        Assert.Equal(bypasses, FillAndFlush(NewPolicy(_options, 2 * FittingBytes), reads, rows: 10));
 
     [Fact]
     public void Store_without_commits_should_use_the_cache() =>
@@ -76,11 +83,12 @@ public sealed class PageCachePolicyTests
     {
         _cache = new TableCache(StorageCache.For(options));
         _cache.Shared.AddTable(tableBytes);
-        return new PageCachePolicy(options, _cache, () => _committedBytes);
+        return new PageCachePolicy(options, _cache, () => (_committedRows, _committedBytes));
     }
 
-    private bool FillAndFlush(PageCachePolicy policy, int reads)
+    private bool FillAndFlush(PageCachePolicy policy, int reads, int rows = 1_000)
     {
+        _committedRows += rows;
         _committedBytes += MemtableBytes;
         Read(reads);
         return policy.ForFlush().BypassesPageCache;
