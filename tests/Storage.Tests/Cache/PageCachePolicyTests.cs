@@ -66,7 +66,7 @@ public sealed class PageCachePolicyTests
     [Fact]
     public async Task Size_of_the_tables_should_follow_flushes_and_compactions()
     {
-        var store = Rows.Open(new FaultInjectionFileSystem(), _options);
+        var store = Rows.Open(new FaultInjectionFileSystem(), _options with { LevelZeroTables = int.MaxValue });
         for (var flush = 0; flush < 3; flush++)
         {
             await store.CommitAsync(Rows.LargeBatch());
