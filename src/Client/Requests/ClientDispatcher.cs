@@ -213,7 +213,7 @@ internal sealed class ClientDispatcher
                 _silence.Expect(lane);
         }
 
-        _silence.StallLimit = _earlyHedges.StallLimit;
+        _silence.StallLimit = _earlyHedges.UpdateStallLimit(now);
         _silence.Tick(now);
         while (_earlyHedges.TakeDue(now) is { } slow) Hedge(slow);
     }

@@ -26,8 +26,12 @@ internal sealed class EarlyHedges(ClientSettings settings, ClusterLinks links, D
     /// <summary>The writes whose node may be stalled, oldest first. None stays for longer than the delay and a check.</summary>
     private readonly Queue<ulong> _suspectWrites = new();
 
-    /// <summary>The time after which a node is stalled; null while no write could leave it.</summary>
-    public long? StallLimit => _writes.HasEnoughSamples && links.Owners is { WriteQuorum: > 0 } ? _writes.DelayMilliseconds : null;
+    /// <summary>Returns the time after which a node is stalled, or null while no write could leave it.</summary>
+    public long? UpdateStallLimit(long now)
+    {
+        _writes.Expire(now);
+        return _writes.IsWarm && links.Owners is { WriteQuorum: > 0 } ? _writes.DelayMilliseconds : null;
+    }
 
     public void OnSent(PendingRequest request)
     {

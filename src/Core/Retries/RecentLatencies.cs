@@ -21,6 +21,8 @@ internal sealed class RecentLatencies
 
     public bool HasEnoughSamples => _count >= CountedEvery;
 
+    public void Clear() => _count = Median = P95 = P99 = 0;
+
     public void Add(long latency)
     {
         _latest[_count++ % Kept] = latency;

@@ -14,6 +14,8 @@ internal sealed class WriteHedgePolicy(long failoverAfterMilliseconds)
     public const long MinimumDelayMilliseconds = 20;
 
     private const int DelayInMedians = 4;
+    private const int MinimumSamples = 64;
+    private const long WindowMilliseconds = 2_000;
 
     /// <summary>Refills with time too, because a router sees no writes while its clients send them directly to the owners.</summary>
     public static readonly TokenBucket Budget = new(HedgePolicy.Burst, IntervalMilliseconds: 100);
@@ -21,11 +23,15 @@ internal sealed class WriteHedgePolicy(long failoverAfterMilliseconds)
     private readonly RecentLatencies _latencies = new();
     private readonly long _floorMilliseconds = Math.Max(MinimumDelayMilliseconds, failoverAfterMilliseconds / 10);
     private double _budgetFullAt;
+    private long _samples;
+    private long _samplesBeforeWindow;
+    private long _windowEndsAt;
 
     /// <summary>How long a node must be unresponsive to be stalled, and how old a write must be to be hedged.</summary>
     public long DelayMilliseconds => Math.Max(_floorMilliseconds, DelayInMedians * _latencies.Median);
 
-    public bool HasEnoughSamples => _latencies.HasEnoughSamples;
+    /// <summary>False during a sender's first writes, which are often slow without a pause.</summary>
+    public bool IsWarm => _samples >= MinimumSamples;
 
     /// <summary>True if another owner may coordinate a write of an ordinary key, in a cluster with one data center.</summary>
     /// <remarks>
@@ -46,7 +52,19 @@ internal sealed class WriteHedgePolicy(long failoverAfterMilliseconds)
     public void RecordLatency(long milliseconds)
     {
         _latencies.Add(milliseconds);
+        _samples++;
         Budget.Refund(ref _budgetFullAt, 1.0 / HedgePolicy.RequestsPerHedge);
+    }
+
+    /// <summary>Discards the latencies if writes have become rare. Call it before reading <see cref="DelayMilliseconds"/>.</summary>
+    /// <remarks>Otherwise a router would keep the median of the cold writes that it routed before its clients connected directly.</remarks>
+    public void Expire(long now)
+    {
+        if (now < _windowEndsAt) return;
+        var isOutdated = _samples - _samplesBeforeWindow < MinimumSamples || now - _windowEndsAt > WindowMilliseconds;
+        if (isOutdated) _latencies.Clear();
+        _samplesBeforeWindow = _samples;
+        _windowEndsAt = now + WindowMilliseconds;
     }
 
     /// <summary>Charges a hedge to the budget if a write of this age should have one.</summary>

@@ -34,6 +34,22 @@ public sealed class WriteHedgePolicyTests
         Assert.True(_policy.TryHedge(delayMilliseconds, Now));
     }
 
+    [Theory]
+    [InlineData(2_000, 400)]
+    [InlineData(60_000, 20)]
+    public void Delay_should_forget_old_latencies(long elapsedMilliseconds, long delayMilliseconds)
+    {
+        _policy.Expire(Now);
+        for (var write = 0; write < 512; write++) _policy.RecordLatency(100);
+
+        _policy.Expire(Now + elapsedMilliseconds);
+        Assert.Equal(delayMilliseconds, _policy.DelayMilliseconds);
+
+        _policy.RecordLatency(1);
+        _policy.Expire(Now + elapsedMilliseconds + 2_000);
+        Assert.Equal(20, _policy.DelayMilliseconds);
+    }
+
     [Fact]
     public void Budget_should_refill_with_writes_and_with_time()
     {

@@ -14,10 +14,11 @@ internal sealed class StalledOwners(RequestRouterEnvironment environment, Silenc
 
     public WriteHedgePolicy Policy { get; } = new(environment.FailoverAfterMilliseconds);
 
-    /// <summary>The time after which a peer is stalled; null while no write could leave it.</summary>
-    public long? LimitUnder(Ring? ring, long ringAgeMilliseconds)
+    /// <summary>Returns the time after which a peer is stalled, or null while no write could leave it.</summary>
+    public long? UpdateLimit(Ring? ring, long ringAdoptedAt, long now)
     {
-        var isSettled = ringAgeMilliseconds >= SettlingFactor * environment.FailoverAfterMilliseconds;
+        Policy.Expire(now);
+        var isSettled = now - ringAdoptedAt >= SettlingFactor * environment.FailoverAfterMilliseconds;
         return isSettled && ring is { DataCenters.Length: 1 } ? Policy.DelayMilliseconds : null;
     }
 

@@ -199,7 +199,7 @@ internal sealed class RequestRouter<TClient>
         foreach (var routed in _restarting) Restart(routed);
         _restarting.Clear();
         HedgeSlowReads(now);
-        _silence.StallLimit = _stalled.LimitUnder(_ring, now - _ringAdoptedAt);
+        _silence.StallLimit = _stalled.UpdateLimit(_ring, _ringAdoptedAt, now);
         _probes.Tick(now, _environment.IsReachable);
         if (_silence.IsAnyUnresponsive) BypassStalledOwners(now);
     }
