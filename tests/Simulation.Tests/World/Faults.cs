@@ -92,6 +92,9 @@ internal sealed record Faults
     /// <summary>Rows count as this many times their size, so that coordinators pace them as they would pace large ones.</summary>
     public int RowSizeFactor { get; init; } = 1;
 
+    /// <summary>How often another tenant fills a node that has client lanes, so that their requests wait for fair admission.</summary>
+    public int OverloadEveryMilliseconds { get; init; }
+
     /// <summary>True if no faults are enabled. Ring changes do not count as faults.</summary>
     public bool AreNone => this with { RingChangeEveryMilliseconds = 0 } == None;
 

@@ -58,6 +58,8 @@ internal sealed class SimRequestHost : IRequestHost, IPeerView
 
     public Admission Admission { get; }
 
+    public SimListener Listener => field ??= new SimListener(_node, Admission);
+
     public PartitionPromises PartitionPromises { get; } = new();
 
     public Random Random { get; }

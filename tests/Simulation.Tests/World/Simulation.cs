@@ -263,6 +263,7 @@ internal sealed class Simulation
             PauseEveryMilliseconds = shape.Between(150, 600),
             ArePausesShort = true,
         };
+        if (seed % 3 == 1) faults = faults with { OverloadEveryMilliseconds = shape.Between(50, 400) };
         if (seed % 5 == 0) faults = faults.WithCrowd(shape);
         var simulation = With(faults, seed, shape.Between(3, 5), isTraced: trace is not null, isModelled: false);
         simulation.HasShortHistories = true;
@@ -504,6 +505,8 @@ internal sealed class Simulation
         Settle();
         if (drawn.CrowdSize > 0) Wait(SiblingPacer.LongestWaitMilliseconds);
         RunUntilQuiet();
+        if (Nodes.FirstOrDefault(node => node.IsUp && node.Host.Admission.TotalCount != 0) is { } leaking)
+            throw new SimulationFault($"{leaking} still counts {leaking.Host.Admission.TotalCount} requests although it is idle.");
         Checker.HandedOver(
             areWhole: drawn is { CrashEveryMilliseconds: 0, CleanStopEveryMilliseconds: 0 } && Bug != PlantedBug.DotForgotten,
             // A hinted range does not record which copies were kept only for it. A copy that arrived during its replay may remain,
