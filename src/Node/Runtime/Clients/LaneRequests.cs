@@ -1,4 +1,5 @@
-using System.Net;
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -61,14 +62,20 @@ internal sealed class LaneRequests
     public void Admit(in LaneRequest request, RequestSource source, int bytes)
     {
         var (number, message, remaining) = request;
-        var ticket = _gate.Arrive(source, message, remaining ?? _defaultTimeout) with { Number = number, BufferBytes = bytes };
+        var ticket = _gate.Arrive(source, message, remaining ?? _defaultTimeout);
+        ticket.Number = number;
+        ticket.BufferBytes = bytes;
         if (_backlog.Admit(ref ticket) == Verdict.Wait && !_port.CanWait(message)) _monitor.Admit(ref ticket, QueuePosition.InTurn);
         if (ticket.Verdict == Verdict.Wait) _backlog.Hold(ticket);
         else Proceed(ticket, remaining);
     }
 
     /// <summary>Null unless a request with that number is running.</summary>
-    public IProtocolMessage? RequestOf(ulong number) => _started.TryGetValue(number, out var ticket) ? ticket.Request : null;
+    public IProtocolMessage? RequestOf(ulong number)
+    {
+        ref var ticket = ref CollectionsMarshal.GetValueRefOrNullRef(_started, number);
+        return Unsafe.IsNullRef(ref ticket) ? null : ticket.Request;
+    }
 
     /// <summary>Does nothing unless a request with that number has started.</summary>
     public void Finish(ulong number, IProtocolMessage response)
@@ -99,12 +106,15 @@ internal sealed class LaneRequests
         _started.Clear();
     }
 
-    private void Proceed(RequestTicket ticket, TimeSpan? remaining)
+    private void Proceed(in RequestTicket ticket, TimeSpan? remaining)
     {
         var number = ticket.Number;
+        ref var started = ref CollectionsMarshal.GetValueRefOrAddDefault(_started, number, out _);
+
         // A client may resend a request under its number before the first response. Both attempts count until then.
-        if (_started.Remove(number, out var earlier)) ticket.Admitted = ticket.Admitted.Plus(earlier.Admitted);
-        _started.Add(number, ticket);
+        var admitted = started.Admitted.Plus(ticket.Admitted);
+        started = ticket;
+        started.Admitted = admitted;
         if ((ticket.Rejection ?? _port.Run(new LaneRequest(number, ticket.Request!, remaining))) is not { } failure) return;
         Finish(number, failure);
         _port.Reject(number, failure);

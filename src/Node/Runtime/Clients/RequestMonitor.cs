@@ -64,12 +64,12 @@ internal record struct RequestTicket(RequestSource Source, RequestSize Size, lon
     public IProtocolMessage? Request { get; set; }
 
     /// <summary>The number that a lane's client gave it.</summary>
-    public ulong Number { get; init; }
+    public ulong Number { get; set; }
 
     public TimeSpan Timeout { get; init; } = TimeSpan.MaxValue;
 
     /// <summary>The size of the message in memory, unless <see cref="Admitted"/> has covered it before its upload.</summary>
-    public int BufferBytes { get; init; }
+    public int BufferBytes { get; set; }
 
     /// <summary>The cost of earlier requests that this one carries out.</summary>
     public int DeferredCost { get; init; }
