@@ -32,12 +32,7 @@ internal sealed class PacedKeys(TimeProvider time)
 
     public void Observe(Token token, ClientReply reply)
     {
-        if (!IsEvidence(reply)) return;
-        lock (_gate)
-        {
-            var others = Array.FindAll(_keys, key => key.Token != token && IsRecent(key));
-            if (others.Length < KeyLimit) _keys = [.. others, (token, time.GetTimestamp())];
-        }
+        if (IsEvidence(reply)) Add(token);
     }
 
     public bool Contains(Token token)
@@ -53,6 +48,15 @@ internal sealed class PacedKeys(TimeProvider time)
         }
 
         return false;
+    }
+
+    private void Add(Token token)
+    {
+        lock (_gate)
+        {
+            var others = Array.FindAll(_keys, key => key.Token != token && IsRecent(key));
+            if (others.Length < KeyLimit) _keys = [.. others, (token, time.GetTimestamp())];
+        }
     }
 
     private bool IsRecent((Token Token, long SeenAt) key) => time.GetElapsedTime(key.SeenAt) < Linger;
