@@ -85,12 +85,12 @@ internal sealed class SilenceDetector<TNode>(
         TryProbe(watch, now);
     }
 
-    /// <summary>Probes a node that has left someone else's request unanswered for a twentieth of the limit.</summary>
-    public void Suspect(TNode node, long now)
+    /// <summary>Probes a node that has left someone else's request unanswered for some time.</summary>
+    public void Suspect(TNode node, long quietMilliseconds, long now)
     {
         Advance(now);
         var watch = WatchOf(node);
-        watch.QuietSince ??= _running - (limit / 20);
+        watch.QuietSince ??= _running - quietMilliseconds;
         TryProbe(watch, now);
     }
 

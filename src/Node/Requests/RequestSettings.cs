@@ -47,11 +47,12 @@ internal sealed record RequestSettings
     /// <summary>The shortest delay of an early hedge.</summary>
     public long HedgeFloorMilliseconds => HedgeAfterMilliseconds / 10;
 
-    /// <summary>How long a peer may leave a coordinator's request unanswered before the router probes it.</summary>
-    public long QuietAfterMilliseconds => FailoverAfterMilliseconds / 20;
-
     /// <summary>A slow relay is bypassed before its targets are replaced with fallback nodes.</summary>
     public long RelayPatienceMilliseconds => FallbackAfterMilliseconds / 2;
+
+    /// <summary>How long a peer may leave a coordinator's request unanswered before the router probes it.</summary>
+    /// <remarks>With several data centers, no write is hedged early, and a short limit would only add probes of distant peers.</remarks>
+    public long QuietAfterMilliseconds(int dataCenters) => FailoverAfterMilliseconds / (dataCenters > 1 ? 5 : 20);
 
     /// <summary>The settings of one of a node's loops, which share its memory equally.</summary>
     public static RequestSettings Of(NodeSettings settings, MemoryBudget memory, int loops) => new()

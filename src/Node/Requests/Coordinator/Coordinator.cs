@@ -228,7 +228,8 @@ internal sealed class Coordinator : IRegisterPort
         var now = Now;
         _registers?.Sweep();
         if (!_lost.IsEmpty) FailLost(_lost.TakeBatch());
-        foreach (var sample in _samples.Expire(now - Environment.QuietAfterMilliseconds)) Environment.ReportQuietPeer(sample.Replica);
+        var quietSince = now - Environment.QuietAfterMilliseconds(_ring);
+        foreach (var sample in _samples.Expire(quietSince)) Environment.ReportQuietPeer(sample.Replica);
         Ranking.Sweep();
         Operations.FindDue(now, _due);
         foreach (var operation in _due)

@@ -34,9 +34,9 @@ internal sealed class PeerProbes
     public bool IsIdle => _quiet.Count == 0;
 
     /// <summary>Watches a peer until it answers a probe, although the router may have no request there.</summary>
-    public void OnPeerQuiet(ReplicaId peer, long now)
+    public void OnPeerQuiet(ReplicaId peer, long quietMilliseconds, long now)
     {
-        if (_quiet.Add(peer)) Silence.Suspect(peer, now);
+        if (_quiet.Add(peer)) Silence.Suspect(peer, quietMilliseconds, now);
     }
 
     public void OnPeerLost(ReplicaId peer)

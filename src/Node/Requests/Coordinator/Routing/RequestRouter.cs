@@ -166,7 +166,8 @@ internal sealed class RequestRouter<TClient>
     /// </summary>
     public void OnPeerQuiet(ReplicaId peer)
     {
-        if (_ring is not null && _environment.IsWarm() && _environment.IsReachable(peer)) _probes.OnPeerQuiet(peer, Now);
+        if (_ring is not null && _environment.IsWarm() && _environment.IsReachable(peer))
+            _probes.OnPeerQuiet(peer, _environment.QuietAfterMilliseconds(_ring), Now);
     }
 
     /// <summary>Fails over all requests that were sent to a replica whose connection was lost.</summary>

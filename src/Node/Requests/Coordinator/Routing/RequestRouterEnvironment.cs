@@ -42,6 +42,8 @@ internal sealed class RequestRouterEnvironment(RequestSettings settings, IReques
     /// <summary>Whether the node has served <see cref="SilenceDetector{TNode}.WarmUpRequests"/>.</summary>
     public bool IsWarm() => isWarm();
 
+    public long QuietAfterMilliseconds(Ring? ring) => settings.QuietAfterMilliseconds(ring?.DataCenters.Length ?? 1);
+
     public DownMembers Down() => host.Peers.Down;
 
     public NotReady? WhyNotReady(Ring? ring) => host.WhyNotReady(ring);
