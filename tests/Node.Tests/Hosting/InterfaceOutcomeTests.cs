@@ -96,8 +96,6 @@ public sealed class InterfaceOutcomeTests : IAsyncLifetime, IDisposable
             from row in Table
             where row.Fault == fault
             from name in NodeInterfaces.Names
-            // A lane rejects a waiting request only in its turn, which does not come while the node stays full.
-            where name != "lanes" || row.Outcome != "Overloaded"
             select new Cell(row, name, SendAsync(interfaces, row, name))).ToList();
         await Task.WhenAll(cells.Where(cell => cell.Expected != Waits).Select(cell => cell.Outcome));
         var waiting = cells.Where(cell => !cell.Outcome.IsCompleted).ToList();

@@ -33,6 +33,7 @@ internal sealed class LaneRequests
 
     /// <summary>A running router or coordinator responds much sooner after a request's deadline.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ExpiryInterval = TimeSpan.FromMilliseconds(25);
 
     private readonly MessageGate _gate;
     private readonly RequestMonitor _monitor;
@@ -40,6 +41,9 @@ internal sealed class LaneRequests
     private readonly TimeSpan _defaultTimeout;
     private readonly RequestBacklog _backlog;
     private readonly Dictionary<ulong, RequestTicket> _started = [];
+
+    /// <summary>Set while requests are waiting.</summary>
+    private ITimer? _expiry;
 
     public LaneRequests(MessageGate gate, ClientConnection connection, ILaneRequestPort port, TimeSpan defaultTimeout)
     {
@@ -68,6 +72,7 @@ internal sealed class LaneRequests
         if (_backlog.Admit(ref ticket) == Verdict.Wait && !_port.CanWait(message)) _monitor.Admit(ref ticket, QueuePosition.InTurn);
         if (ticket.Verdict == Verdict.Wait) _backlog.Hold(ticket);
         else Proceed(ticket, remaining);
+        ScheduleExpiry();
     }
 
     /// <summary>Null unless a request with that number is running.</summary>
@@ -101,9 +106,25 @@ internal sealed class LaneRequests
     public void Close()
     {
         Connection.Dispose();
+        _expiry?.Dispose();
         _backlog.Abandon();
         foreach (var ticket in _started.Values) _monitor.Abandon(ticket);
         _started.Clear();
+    }
+
+    /// <summary>No turn comes while the node stays full. Only a rejection tells the client that nothing was written.</summary>
+    private void ScheduleExpiry()
+    {
+        if (_expiry is not null || _backlog.Bytes == 0) return;
+        _expiry = _monitor.Time.CreateTimer(_ => _port.Post(RejectExpired), null, ExpiryInterval, Timeout.InfiniteTimeSpan);
+    }
+
+    private void RejectExpired()
+    {
+        _expiry?.Dispose();
+        _expiry = null;
+        _backlog.RejectExpired();
+        ScheduleExpiry();
     }
 
     private void Proceed(in RequestTicket ticket, TimeSpan? remaining)

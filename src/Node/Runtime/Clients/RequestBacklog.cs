@@ -61,6 +61,9 @@ internal sealed class RequestBacklog
         if (!_isQueued) QueueForTurn();
     }
 
+    /// <summary>Rejects the requests at the front that have waited for half of their timeout.</summary>
+    public void RejectExpired() => _held.Advance(_monitor.Time.GetTimestamp(), limit: 0);
+
     /// <summary>Rejects the waiting requests without waiting for their turn.</summary>
     public void RejectAll()
     {
