@@ -1,5 +1,3 @@
-using AkkaKv.Protocol;
-
 namespace AkkaKv.Node;
 
 /// <summary>The limits and delays of one event loop's <see cref="RequestPipeline"/>.</summary>
