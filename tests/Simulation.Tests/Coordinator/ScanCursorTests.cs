@@ -2,7 +2,7 @@ using System.Text;
 using AkkaKv.Protocol;
 using AkkaKv.Testing;
 
-namespace AkkaKv.Node.Tests;
+namespace AkkaKv.Simulation.Tests;
 
 public sealed class ScanCursorTests
 {

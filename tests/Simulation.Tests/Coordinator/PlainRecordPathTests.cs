@@ -1,9 +1,9 @@
+using AkkaKv.Node.Tests;
 using AkkaKv.Protocol;
 using AkkaKv.Testing;
 using Microsoft.Extensions.Time.Testing;
-using Record = AkkaKv.Protocol.Record;
 
-namespace AkkaKv.Node.Tests;
+namespace AkkaKv.Simulation.Tests;
 
 /// <summary>The paths that leave a single-version record encoded must agree with those that decode it.</summary>
 public sealed class PlainRecordPathTests

@@ -1,6 +1,6 @@
 using AkkaKv.Protocol;
 
-namespace AkkaKv.Node.Tests;
+namespace AkkaKv.Simulation.Tests;
 
 public sealed class LargeReadWindowTests
 {
