@@ -22,7 +22,7 @@ public partial class ErrorTextTests
         // The text affects only the wording of the report.
         "src/Cli/Commands/AdminQuery.cs",
         "src/Cli/Http/KvClient.cs",
-        "src/Node/Settings/SettingProblems.cs",
+        "src/Node/Settings/Parsing/SettingProblems.cs",
     ];
 
     [Fact]
