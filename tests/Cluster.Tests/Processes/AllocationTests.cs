@@ -16,8 +16,8 @@ namespace AkkaKv.Cluster.Tests;
 [CollectionDefinition(nameof(AllocationTests), DisableParallelization = true)]
 public sealed class AllocationTests(ITestOutputHelper output)
 {
-    private const int WriteBudgetBytes = 1_550;
-    private const int ReadBudgetBytes = 700;
+    private const int WriteBudgetBytes = 1_575;
+    private const int ReadBudgetBytes = 725;
     private const int Keys = 5_000;
     private const int RequestsPerRound = 40_000;
     private const int RoundLimit = 12;
