@@ -89,12 +89,14 @@ internal sealed class ScriptedRouter : MinimalActorRef
     protected override void TellInternal(object message, IActorRef sender)
     {
         Interlocked.Increment(ref _messageCount);
-        if (message is ClientRequest bare) _calls.Writer.TryWrite(new RoutedCall(bare, reply => sender.Tell(reply, this)));
         foreach (var request in message is RouterRequest only ? [only] : (message as Batch<RouterRequest>)?.Items ?? [])
-        {
-            _calls.Writer.TryWrite(
-                new RoutedCall((ClientRequest)request.Request, reply => sender.Tell(new WorkResponse(request.Number, reply), this)));
-        }
+            _calls.Writer.TryWrite(new RoutedCall((ClientRequest)request.Request, reply => Respond(request, reply, sender)));
+    }
+
+    private void Respond(RouterRequest request, ClientReply reply, IActorRef sender)
+    {
+        if (request.ReplyTo is { } caller) caller.Tell(reply, this);
+        else sender.Tell(new WorkResponse(request.Number, reply), this);
     }
 }
 
