@@ -25,6 +25,9 @@ internal struct RecordOutline
 
     public bool HasSupersededRetries { get; private set; }
 
+    /// <summary>True if a sibling is a counter, set or map, in either form.</summary>
+    public bool HasMergeableValue { get; private set; }
+
     /// <summary>True if the record holds a strong key's consensus state.</summary>
     public bool IsRegister { get; private set; }
 
@@ -81,6 +84,9 @@ internal struct RecordOutline
                     break;
                 case Wire.Sibling.ValueFieldNumber << 3 | (uint)WireType.Bytes:
                     length = body.Length;
+                    break;
+                case Wire.Sibling.ContentTypeFieldNumber << 3 | (uint)WireType.Bytes:
+                    HasMergeableValue |= body.StartsWith("application/vnd.akkakv."u8) && body.EndsWith("+json"u8);
                     break;
                 case Wire.Sibling.IsTombstoneFieldNumber << 3 | (uint)WireType.Varint:
                     isTombstone = number != 0;

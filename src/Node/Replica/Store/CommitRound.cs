@@ -44,7 +44,7 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
     /// <summary>The ring version that the round's first write was checked against.</summary>
     public long RingEpoch { get; set; }
 
-    /// <summary>True if the commit log may store only the new values of a record with siblings.</summary>
+    /// <summary>True if the commit log may store only the changed parts of a large record.</summary>
     public bool LogsDeltas { get; set; }
 
     /// <summary>True if the changes to the key index may include expiry times.</summary>
@@ -118,8 +118,9 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
         Invariant.Assert(row.IsLoaded);
         row.IsPublished |= isVisible;
         var (before, after) = (row.Digest, RowDigest.Of(encoded, row.Id.Key.Span));
-        if (decoded is { Siblings.Length: > 1 }) PutSiblings(row, encoded);
-        else Batch.Put(row.Key.Span, encoded.Span);
+        var hasSiblings = decoded is { Siblings.Length: > 1 };
+        Batch.Put(row.Key.Span, encoded.Span, ReusedRangesOf(row, encoded, hasSiblings));
+        if (hasSiblings) row.SiblingBytes += encoded.Length;
         row.Change(encoded, after, decoded);
         NoteChange(row, before, after);
     }
@@ -220,11 +221,11 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
         else _buffer.ResetWrittenCount();
     }
 
-    private void PutSiblings(RoundRow row, ReadOnlyMemory<byte> encoded)
+    private ReusedRange[] ReusedRangesOf(RoundRow row, ReadOnlyMemory<byte> encoded, bool hasSiblings)
     {
-        var isDelta = LogsDeltas && row.Span.Length >= SiblingDelta.MinimumBytes;
-        Batch.Put(row.Key.Span, encoded.Span, isDelta ? SiblingDelta.SharedValues(row.Borrowed!.Value, encoded) : []);
-        row.SiblingBytes += encoded.Length;
+        if (!LogsDeltas || row.Span.Length < CommonRanges.MinimumBytes) return [];
+        if (CommonRanges.AreLikely(encoded.Span)) return CommonRanges.Find(row.Span, encoded.Span);
+        return hasSiblings && row.Span.Length >= SiblingDelta.MinimumBytes ? SiblingDelta.SharedValues(row.Borrowed!.Value, encoded) : [];
     }
 
     private Memory<byte> Reserve(int bytes)
