@@ -43,7 +43,7 @@ internal sealed class WriteHedgePolicy(long failoverAfterMilliseconds)
     /// <param name="defaultQuorum">The cluster's W.</param>
     public static bool Covers(WriteRequest write, int owners, int defaultQuorum)
     {
-        if (write is not (Put or Delete) || write.Condition.Kind != WriteConditionKind.None) return false;
+        if (write is not (Put or Delete or MergeableUpdate) || write.Condition.Kind != WriteConditionKind.None) return false;
         var quorum = QuorumOf(write.W, owners, defaultQuorum);
         return 2 * quorum > owners && quorum < owners;
     }

@@ -120,4 +120,7 @@ public enum NodeFeature
 
     /// <summary>The stored formats of version 0.4.0.</summary>
     Version040 = 101,
+
+    /// <summary>The stored formats of version 0.5.0.</summary>
+    Version050 = 102,
 }

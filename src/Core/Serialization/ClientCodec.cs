@@ -147,6 +147,8 @@ internal static class ClientCodec
             IsRemote = done.IsRemote,
             IsPaced = done.IsPaced,
             Number = NumberOf(done),
+            Value = Wrap((done as Updated)?.Value ?? default),
+            IsRetried = done is Updated { IsRetried: true },
         };
         wire.Replicas.AddRange(done.Replicas);
         return wire;
@@ -254,7 +256,7 @@ internal static class ClientCodec
         where T : class => part ?? throw new ArgumentException($"the {typeof(T).Name} is missing");
 
     /// <summary>Creates a write and sets the fields common to all writes.</summary>
-    private static T WithHeads<T>(Wire.RequestHead? head, Wire.WriteHead? write, Func<ReadOnlyMemory<byte>, T> create)
+    public static T WithHeads<T>(Wire.RequestHead? head, Wire.WriteHead? write, Func<ReadOnlyMemory<byte>, T> create)
         where T : WriteRequest
     {
         var (all, own) = (Given(head), Given(write));
@@ -273,7 +275,7 @@ internal static class ClientCodec
     }
 
     /// <summary>Sets the rarely used fields of a write response.</summary>
-    private static T WithRest<T>(T done, Wire.WriteDone wire)
+    public static T WithRest<T>(T done, Wire.WriteDone wire)
         where T : WriteDone =>
         (T)(done with
         {
@@ -289,7 +291,7 @@ internal static class ClientCodec
 
     public static ByteString Wrap(ReadOnlyMemory<byte> bytes) => UnsafeByteOperations.UnsafeWrap(bytes);
 
-    private static Wire.RequestHead Head(ClientRequest request)
+    public static Wire.RequestHead Head(ClientRequest request)
     {
         var head = new Wire.RequestHead { Key = Wrap(request.Key), Context = Wrap(request.Context), WantsReplicas = request.WantsReplicas };
         head.OmitsMetadata = request.OmitsMetadata;
@@ -301,7 +303,7 @@ internal static class ClientCodec
     private static TimeSpan? Timeout(Wire.RequestHead head) =>
         head.HasTimeoutMilliseconds ? TimeSpan.FromMilliseconds(head.TimeoutMilliseconds) : null;
 
-    private static Wire.WriteHead WriteHead(WriteRequest request) => new()
+    public static Wire.WriteHead WriteHead(WriteRequest request) => new()
     {
         W = request.W.Code,
         WriteId = request.WriteId is { } id ? RecordCodec.ToWire(id) : null,

@@ -301,4 +301,10 @@ public enum MessageKind
 
     /// <summary>A write for several replicas in another data center.</summary>
     RelayedWrite = 204,
+
+    /// <summary>A change of a counter, set or map.</summary>
+    MergeableUpdate = 205,
+
+    /// <summary>The response to <see cref="MergeableUpdate"/>.</summary>
+    Updated = 206,
 }

@@ -17,6 +17,9 @@ internal static class ResponseWire
         writer.Number(Wire.WriteDone.SiblingsFieldNumber, (uint)done.Siblings);
         writer.Flag(Wire.WriteDone.IsRemoteFieldNumber, done.IsRemote);
         writer.Flag(Wire.WriteDone.IsPacedFieldNumber, done.IsPaced);
+        if (done is not Updated updated) return;
+        writer.Bytes(Wire.WriteDone.ValueFieldNumber, updated.Value.Span);
+        writer.Flag(Wire.WriteDone.IsRetriedFieldNumber, updated.IsRetried);
     }
 
     public static Written ReadWritten(WireReader reader)

@@ -18,6 +18,7 @@ public static class ConflictResolution
     {
         ArgumentNullException.ThrowIfNull(record);
         if (policy != ConflictPolicy.LastWriteWins || record.Siblings.Length == 1) return record;
+        if (record is { HasMergeable: true, Versions.Length: 1 }) return record;
         var winner = record.Versions.MaxBy(version => (version.Timestamp, version.Dot))!;
         return new Record(record.Vector, [winner with { Past = record.Vector }]);
     }
@@ -26,7 +27,7 @@ public static class ConflictResolution
     public static bool DependsOnClock(this Record record)
     {
         ArgumentNullException.ThrowIfNull(record);
-        foreach (var version in record.Versions)
+        foreach (var version in record.VersionHeads)
         {
             if (version.DependsOnClock) return true;
         }

@@ -82,10 +82,35 @@ public sealed class Record : IEquatable<Record>
 
     /// <summary>
     /// The versions that readers see, at least one. A sibling is hidden if the writer of another one saw a retried copy of it, or if it
-    /// precedes the horizon of a delete. A write that took effect twice appears only once, under its lower dot.
+    /// precedes the horizon of a delete. A write that took effect twice appears only once, under its lower dot. The siblings of a counter,
+    /// set or map appear as one version, whose value is JSON.
     /// </summary>
-    public ImmutableArray<Sibling> Versions =>
-        _versions.IsDefault ? _versions = RepeatedWrites.Fold(Siblings, SupersededCopies) : _versions;
+    public ImmutableArray<Sibling> Versions
+    {
+        get
+        {
+            if (_versions.IsDefault)
+                _versions = HasMergeable ? MergeableVersions.Render(this) : RepeatedWrites.Fold(Siblings, SupersededCopies);
+            return _versions;
+        }
+    }
+
+    /// <summary>True if a sibling has the content type of a counter, set or map.</summary>
+    internal bool HasMergeable
+    {
+        get
+        {
+            foreach (var sibling in Siblings)
+            {
+                if (MergeableVersions.IsMergeable(sibling)) return true;
+            }
+
+            return false;
+        }
+    }
+
+    /// <summary>The <see cref="Versions"/> for callers that do not use their values, which saves converting a single one to JSON.</summary>
+    internal ImmutableArray<Sibling> VersionHeads => Siblings.Length == 1 ? Siblings : Versions;
 
     /// <summary>The latest timestamp among the siblings.</summary>
     public HybridTimestamp LatestTimestamp
@@ -121,7 +146,7 @@ public sealed class Record : IEquatable<Record>
     /// <summary>True if a read at that time finds no value.</summary>
     public bool IsDeletedAt(DateTimeOffset now)
     {
-        foreach (var version in Versions)
+        foreach (var version in VersionHeads)
         {
             if (!version.IsDeletedAt(now)) return false;
         }
@@ -133,7 +158,7 @@ public sealed class Record : IEquatable<Record>
     /// True if the record can be purged: every version that readers see is a delete, or had expired by the given time.
     /// </summary>
     /// <param name="expiredBy">Unix time in milliseconds; null to count only versions whose expired value was dropped already.</param>
-    public bool IsGone(long? expiredBy) => Versions.All(version =>
+    public bool IsGone(long? expiredBy) => VersionHeads.All(version =>
         version.IsTombstone || version.DroppedValueHash is not null || version.ExpiresAtUnixMilliseconds <= expiredBy);
 
     /// <summary>
@@ -147,7 +172,9 @@ public sealed class Record : IEquatable<Record>
             ? new Record(Vector, Siblings.Select(sibling => ShouldDrop(sibling) ? sibling.WithoutValue() : sibling), SupersededCopies)
             : this;
 
-        bool ShouldDrop(Sibling sibling) => sibling.DependsOnClock && sibling.ExpiresAtUnixMilliseconds <= unixMilliseconds;
+        // Another sibling may have extended the life of a counter, set or map.
+        bool ShouldDrop(Sibling sibling) => sibling.DependsOnClock && sibling.ExpiresAtUnixMilliseconds <= unixMilliseconds
+            && (Siblings.Length == 1 || !MergeableVersions.IsMergeable(sibling));
     }
 
     /// <summary>
@@ -264,6 +291,7 @@ public sealed class Record : IEquatable<Record>
     public VersionVector VectorOf(Sibling version)
     {
         if (Siblings.Length == 1) return Vector.IsWith(version.Past, version.Dot) ? Vector : version.Past.With(version.Dot);
+        if (MergeableVersions.IsMergeable(version)) return Versions.Length == 1 ? Vector : version.Past.With(version.Dot);
         var seen = HiddenWrites;
         foreach (var sibling in Siblings)
         {

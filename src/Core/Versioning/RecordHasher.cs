@@ -34,7 +34,8 @@ internal static class RecordHasher
     /// <inheritdoc cref="Record.VersionsHash"/>
     public static ulong VersionsHash(Record record)
     {
-        var versions = record.Versions;
+        // A counter, set or map has the dot of only one of the siblings that it is merged from.
+        var versions = record.HasMergeable ? record.Siblings : record.Versions;
         var length = DotBytes * versions.Length;
         var buffer = length <= StackBytes ? stackalloc byte[StackBytes] : new byte[length];
         var rest = buffer;

@@ -55,7 +55,8 @@ internal sealed class WriterPool(WriteIdSource stamps)
     /// <summary>Completes a write. Unless it timed out, its ID must not be sent again.</summary>
     public void Complete(Token key, WriteId id, ClientReply reply)
     {
-        if (reply is RequestTimeout) return;
+        // A merge can cancel a duplicate update only while it is its writer's last (RecentWrites).
+        if (reply is RequestTimeout or Updated { IsRetried: true }) return;
         var writer = id.StoredForm.Source;
         if (writer == Shared)
         {

@@ -43,6 +43,9 @@ internal sealed record GatedFeature(string Name, NodeFeature Level, string Descr
     public static GatedFeature LocalCopies { get; } =
         Add("local-copies", NodeFeature.Version040, "Sending each partition to a new data center only once");
 
+    public static GatedFeature MergeableValues { get; } =
+        Add("mergeable-values", NodeFeature.Version050, "Updating counters, sets and maps that the cluster merges");
+
     public static IReadOnlyList<GatedFeature> All => Registered;
 
     /// <summary>The error message for a request that needs this feature too early.</summary>

@@ -6,7 +6,7 @@ namespace AkkaKv.Protocol;
 /// </summary>
 /// <remarks>
 /// The counter is stored as decimal text, so an ordinary read returns it. A missing key counts as 0, and an existing expiry is preserved.
-/// Ordinary keys are rejected because concurrent increments on different nodes could be lost.
+/// Ordinary keys are rejected, because no node knows their exact sum. They accept <see cref="UpdateCounter"/>.
 /// </remarks>
 public sealed record Add : WriteRequest
 {
@@ -53,6 +53,8 @@ public sealed record UnfitValue(UnfitValueReason Reason) : RequestFailure
         UnfitValueReason.Overflow => "The sum would overflow a 64-bit integer. Read the key, then store a number closer to zero.",
         UnfitValueReason.NoLease =>
             "The key holds a value, not a lease. Read the key, then choose another key or delete the value: `akkakv delete KEY`.",
+        UnfitValueReason.WrongType =>
+            "The key holds a value of another type than the update. Read the key, then choose another key or delete the value.",
         _ => "The operation cannot be applied to the key's value. Read the key, then choose another key or delete the value.",
     };
 }
@@ -71,4 +73,7 @@ public enum UnfitValueReason
 
     /// <summary>The value is not a lease.</summary>
     NoLease = 3,
+
+    /// <summary>The value is not the counter, set or map that a <see cref="MergeableUpdate"/> expects.</summary>
+    WrongType = 4,
 }

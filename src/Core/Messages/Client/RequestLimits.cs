@@ -37,11 +37,13 @@ internal static class RequestLimits
             new BadRequest($"The content type is longer than {ContentTypeLimits.MaximumLength} characters."),
         Put put when !ContentTypeLimits.IsCarriedByHttp(put.ContentType) =>
             new BadRequest("The content type must be ASCII without control characters, because it is returned in an HTTP header."),
-        Put or Add when TimeToLiveOf(request) is { } time && (time < TimeSpan.FromMilliseconds(1) || time > MaximumTimeToLive) =>
+        Put put when MergeableTypes.IsState(put.Value.Span, put.ContentType) => MergeableLimits.StatePut,
+        WriteRequest write when TimeToLiveOf(write) is { } time && (time < TimeSpan.FromMilliseconds(1) || time > MaximumTimeToLive) =>
             new BadRequest($"The time to live must be from 1 millisecond to {MaximumTimeToLive.TotalDays:0} days."),
         Put { ExpiresAtUnixMilliseconds: { } end } put
             when put.TimeToLive is null || end < 0 || end > DateTimeOffset.MaxValue.ToUnixTimeMilliseconds() =>
             new BadRequest("The expiry time must come from an earlier response, and the request must also set a time to live."),
+        MergeableUpdate update => MergeableLimits.Validate(update, valueBytesLimit),
         Acquire { Duration: var duration } when duration < ShortestLease || duration > LongestLease =>
             new BadRequest("The lease duration must be from 100 milliseconds to 1 day."),
         Acquire { Name.Length: > ContentTypeLimits.MaximumLength } =>
@@ -59,5 +61,11 @@ internal static class RequestLimits
         _ => null,
     };
 
-    private static TimeSpan? TimeToLiveOf(IProtocolMessage request) => (request as Put)?.TimeToLive ?? (request as Add)?.TimeToLive;
+    private static TimeSpan? TimeToLiveOf(WriteRequest write) => write switch
+    {
+        Put put => put.TimeToLive,
+        Add add => add.TimeToLive,
+        MergeableUpdate update => update.TimeToLive,
+        _ => null,
+    };
 }

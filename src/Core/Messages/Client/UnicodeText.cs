@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text;
 
 namespace AkkaKv.Protocol;
@@ -33,6 +34,23 @@ internal static class UnicodeText
         // Most text has no surrogates at all, and this search is much faster than encoding.
         if (text.AsSpan().ContainsAnyInRange('\uD800', '\uDFFF')) ToUtf8(text, what);
         return text;
+    }
+
+    /// <summary>Returns the texts, after checking each. The default array becomes an empty one.</summary>
+    /// <exception cref="ArgumentException">A text is null or not valid Unicode.</exception>
+    public static ImmutableArray<string> Checked(ImmutableArray<string> texts, string what)
+    {
+        if (texts.IsDefault) return [];
+        foreach (var text in texts) Checked(text ?? throw new ArgumentException($"A {what} is null."), what);
+        return texts;
+    }
+
+    /// <summary>The size of the texts as JSON strings with separators, apart from escapes.</summary>
+    public static long BytesOf(ImmutableArray<string> texts)
+    {
+        var bytes = 0L;
+        foreach (var text in texts) bytes += Encoding.UTF8.GetByteCount(text) + 3;
+        return bytes;
     }
 
     private static ArgumentException InvalidText(int index, string what) =>

@@ -125,7 +125,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
             _node.Ring?.Document.ClusterId ?? Guid.Empty, _node.Self, _node.Settings.Name, _session, RingEpoch, _disk.Directory.Starts)
         {
             LanePort = _peers.Addresses.LanePortOf(_node.Self),
-            Features = [NodeFeature.AccessControl, NodeFeature.Version030, NodeFeature.Version040],
+            Features = [NodeFeature.AccessControl, NodeFeature.Version030, NodeFeature.Version040, NodeFeature.Version050],
         })
     {
         DataCenter = _node.Ring?.DataCenterOf(_node.Self) ?? "",

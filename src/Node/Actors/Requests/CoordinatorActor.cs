@@ -181,7 +181,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
         Get or Reserve or ReadKey or ReadKeys or AgreedRead => RequestKind.Get,
         Put or StageIntent or ResolveIntent or StepVector => RequestKind.Put,
         Delete => RequestKind.Delete,
-        Add => RequestKind.Add,
+        Add or MergeableUpdate => RequestKind.Add,
         Acquire or Release => RequestKind.Lease,
         _ => RequestKind.Scan,
     };

@@ -124,6 +124,9 @@ internal sealed class NodeMeters : IDisposable
     public Counter<long> WritesOverdue => field ??= _meter.CreateCounter<long>(
         "akkakv.writes.overdue", "{write}", "Delayed writes returned to their sender because they could replace a later write");
 
+    public Counter<long> MergeableEvictions => field ??= _meter.CreateCounter<long>(
+        "akkakv.mergeable.evictions", "{entry}", "Write IDs and pending removals that a counter, set or map had no room to remember");
+
     public Counter<long> HintsNotStored => field ??= _meter.CreateCounter<long>(
         "akkakv.hints.not_kept", "{hint}", "Hints that no node could store; anti-entropy repairs the missed writes");
 

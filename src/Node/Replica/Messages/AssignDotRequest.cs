@@ -9,7 +9,7 @@ namespace AkkaKv.Node;
 /// </summary>
 internal sealed record AssignDotRequest : ReplicaRequest, ILocalKeyRequest
 {
-    /// <summary>The client's put or delete, with a write ID.</summary>
+    /// <summary>The client's put, delete or update, with a write ID.</summary>
     public required WriteRequest Write { get; init; }
 
     public ReadOnlyMemory<byte> Key => Write.Key;
@@ -88,6 +88,9 @@ internal sealed record AssignDotRequest : ReplicaRequest, ILocalKeyRequest
     /// <summary>How short of disk space the write's quorum is.</summary>
     public SpaceLevel QuorumSpace { get; set; }
 
+    /// <summary>Set if the write is a <see cref="MergeableUpdate"/>.</summary>
+    public UpdateTerms? Terms { get; set; }
+
     /// <summary>Replicas that the coordinator cannot send this write to. Their hints are stored in the same batch as the write.</summary>
     public IReadOnlyList<ReplicaId> HintsFor { get; init; } = [];
 
@@ -164,4 +167,7 @@ internal sealed record DotAssigned(ReadOnlyMemory<byte> Encoded) : ReplicaReply
 
     /// <summary>True if the write got no new dot, because it had already taken effect. It may have been superseded since.</summary>
     public bool IsRepeat { get; init; }
+
+    /// <inheritdoc cref="MergeableOutcome.Evictions"/>
+    public int Evictions { get; init; }
 }

@@ -21,7 +21,10 @@ internal static class Pruning
     /// </summary>
     public static ImmutableArray<VersionActor> PrunableOf(Record record)
     {
-        return record.Vector.Entries.Length < PruneFrom ? [] : Closed(record);
+        if (record.Vector.Entries.Length < PruneFrom) return [];
+
+        // Merging the siblings of a counter, set or map requires their whole pasts. Its next update leaves only one.
+        return record is { Siblings.Length: > 1, HasMergeable: true } ? [] : Closed(record);
     }
 
     private static ImmutableArray<VersionActor> Closed(Record record)

@@ -11,6 +11,12 @@ internal readonly record struct WriteOutcome(Record? Record, bool IsChanged, Rep
 {
     /// <summary>True if the write got no new dot, because it had already taken effect.</summary>
     public bool IsRepeat { get; init; }
+
+    /// <summary>Why an update does not fit the key's value.</summary>
+    public RequestFailure? Failure { get; init; }
+
+    /// <inheritdoc cref="MergeableOutcome.Evictions"/>
+    public int Evictions { get; init; }
 }
 
 /// <summary>
@@ -34,6 +40,8 @@ internal sealed class RecordMerge
     /// vectors with at least <see cref="Pruning.PruneFrom"/> entries.
     /// </summary>
     public const int MaximumEntries = 200;
+
+    private static readonly WriteOutcome Overdue = new(null, false, new(RefusalReason.Overdue, "the key may have a later write"));
 
     private readonly ReplicaId _self;
     private readonly HybridLogicalClock _clock;
@@ -82,6 +90,8 @@ internal sealed class RecordMerge
         if (seen is not null && CheckPurgeNumber(token, request.Observed.PurgeNumber) is { } stale)
             return new WriteOutcome(null, false, stale);
         if (seen is not null) stored = Store(token, stored, seen).Record;
+        if (request.Write is MergeableUpdate update) return Update(token, stored, update, request, registerStamp);
+
         // Read the epoch once: a purge can close it from another thread, and the dot must be checked against the epoch that it is in.
         var actor = ActorOf(token);
         var written = request.Version(
@@ -98,8 +108,7 @@ internal sealed class RecordMerge
         if (request.IsConditional && before is not null && !(seen?.Vector ?? VersionVector.Empty).Descends(before.Vector))
             return new WriteOutcome(null, false, new ReplicaRefusal(RefusalReason.Changed, "the key has changed since it was checked"));
 
-        if (stored is not null && HasProtectedVersion(stored, written, request))
-            return new WriteOutcome(null, false, new ReplicaRefusal(RefusalReason.Overdue, "the key may have a later write"));
+        if (stored is not null && HasProtectedVersion(stored, written, request)) return Overdue;
 
         var causalContext = request.Supersedes;
         if (Purges.PrunedOf(token) is { IsEmpty: false } pruned) causalContext = causalContext.Without(pruned.ToHashSet());
@@ -111,6 +120,53 @@ internal sealed class RecordMerge
         if (isRepeat || previousDot != default) written = written with { WriteId = written.WriteId.AsRetry() };
         var record = Supersede(stored, past, request.OwnDot, written, registerStamp);
         if (request.Horizon is { } horizon) record = DeleteHorizons.Add(record, record.Siblings.Last(written.IsSameWriteAs), horizon);
+        var superseded = stored is { Siblings.Length: > 1 } ? CountSuperseded(stored, record, request.ExpiredBy) : 0;
+        return WithinLimits(token, stored, record) with { Superseded = superseded };
+    }
+
+    /// <summary>Applies an update to the merged siblings. The result is one sibling that supersedes them.</summary>
+    private WriteOutcome Update(Token token, Record? stored, MergeableUpdate update, AssignDotRequest request, ulong registerStamp)
+    {
+        if (stored is not null && !request.CanCheckExpiry && stored.DependsOnClock())
+            return new WriteOutcome(null, false, new ReplicaRefusal(RefusalReason.Unconfirmed, "its clock is off, and the key can expire"));
+
+        var actor = ActorOf(token);
+        var past = stored?.Vector ?? VersionVector.Empty;
+        if (AdvanceEpochsIfDataLost(actor, stored, request.Supersedes)) actor = ActorOf(token);
+        if (request.Observed.PreviousDot != default) update = update with { WriteId = update.WriteId!.Value.AsRetry() };
+        var written = new Sibling
+        {
+            Dot = new Dot(actor, past.CounterOf(actor) + 1),
+            WriteId = update.WriteId!.Value,
+            Timestamp = TimestampAfter(stored?.LatestTimestamp ?? default, request),
+            ContentType = update.Type.ContentType(),
+        };
+        if (stored is not null && HasProtectedVersion(stored, written, request)) return Overdue;
+
+        var terms = request.Terms!;
+        var write = new MergeableWrite
+        {
+            Update = update,
+            Dot = NewLeadOf(stored, written, registerStamp) > 0 ? DotAfter(written.Dot) : written.Dot,
+            Timestamp = written.Timestamp,
+            Now = request.Now,
+            Context = request.Context?.Vector,
+            Policy = terms.Policy,
+            ValueBytesLimit = terms.ValueBytesLimit,
+            IsSettled = terms.IsSettled,
+        };
+        var outcome = write.Apply(stored);
+        if (outcome.Failure is not null) return new WriteOutcome(null, false) { Failure = outcome.Failure };
+
+        written = written with { Value = outcome.State, ExpiresAtUnixMilliseconds = outcome.ExpiresAtUnixMilliseconds };
+        var record = Supersede(stored, past, ownDot: default, written, registerStamp);
+        Invariant.Assert(record.Siblings is [var only] && only.Dot == write.Dot);
+        return WithinLimits(token, stored, record) with { Evictions = outcome.Evictions };
+    }
+
+    /// <summary>Accepts the record that a write has produced, unless its vector or its siblings exceed a limit.</summary>
+    private WriteOutcome WithinLimits(Token token, Record? stored, Record record)
+    {
         if (record.Vector.Entries.Length > MaximumEntries && record.Vector.Entries.Length > (stored?.Vector.Entries.Length ?? 0))
         {
             return new WriteOutcome(null, false, new ReplicaRefusal(
@@ -122,8 +178,7 @@ internal sealed class RecordMerge
         if (Pruning.IsOvergrown(record)) Purges.LongVectors.Note(Purges.PartitionAround(token));
         if (Limits.Refuses(stored, record))
             return new WriteOutcome(null, false, new ReplicaRefusal(RefusalReason.TooManySiblings, $"{stored?.Siblings.Length ?? 0}"));
-        var superseded = stored is { Siblings.Length: > 1 } ? CountSuperseded(stored, record, request.ExpiredBy) : 0;
-        return new WriteOutcome(record, IsChanged: true, Superseded: superseded);
+        return new WriteOutcome(record, IsChanged: true);
     }
 
     /// <summary>
@@ -292,14 +347,22 @@ internal sealed class RecordMerge
     /// <summary>Adds a version to a record, and a <see cref="ClockLeads">mark</see> if the record's timestamps miss a stamp.</summary>
     private static Record Supersede(Record? stored, VersionVector past, Dot ownDot, Sibling written, ulong registerStamp)
     {
+        var lead = NewLeadOf(stored, written, registerStamp);
+        if (lead == 0) return Record.Supersede(stored, past, ownDot, written);
+
+        var version = written with { Dot = DotAfter(written.Dot) };
+        return ClockLeads.Mark(Record.Supersede(stored, past, ownDot, version), written.Dot, lead);
+    }
+
+    /// <summary>The lead that needs a mark, which takes the write's dot and moves the write to the next one; 0 if there is none.</summary>
+    private static long NewLeadOf(Record? stored, Sibling written, ulong registerStamp)
+    {
         var writtenAt = written.Timestamp.UnixMilliseconds;
         var lead = Math.Max(ClockLeads.LeadOf(written.WriteId.Number, writtenAt), ClockLeads.LeadOf(registerStamp, writtenAt));
-        if (lead <= ClockLeads.HighestIn(stored)) return Record.Supersede(stored, past, ownDot, written);
-
-        var markDot = written.Dot;
-        var version = written with { Dot = markDot with { Counter = markDot.Counter + 1 } };
-        return ClockLeads.Mark(Record.Supersede(stored, past, ownDot, version), markDot, lead);
+        return lead > ClockLeads.HighestIn(stored) ? lead : 0;
     }
+
+    private static Dot DotAfter(Dot dot) => dot with { Counter = dot.Counter + 1 };
 
     private HybridTimestamp TimestampAfter(HybridTimestamp superseded, AssignDotRequest request) =>
         _clock.Next(superseded > request.EarliestTimestamp ? superseded : request.EarliestTimestamp);

@@ -268,6 +268,10 @@ internal sealed class RoundWriter(
         {
             ReplyNow(write, refusal);
         }
+        else if (outcome.Failure is { } failure)
+        {
+            ReplyNow(write, new UpdateRejected(failure));
+        }
         else
         {
             var encoded = RecordCodec.Encode(outcome.Record!);
@@ -281,6 +285,7 @@ internal sealed class RoundWriter(
                 ReplacedExpiry = replacedExpiry,
                 Superseded = outcome.Superseded,
                 IsRepeat = outcome.IsRepeat,
+                Evictions = outcome.Evictions,
             });
             round.ReplyAfterCommit(write, Stored);
         }
@@ -288,7 +293,7 @@ internal sealed class RoundWriter(
 
     private bool RejectIfNoSpace(in PendingWrite write, RoundRow row, AssignDotRequest request, ReadOnlySpan<byte> record)
     {
-        var isNewValue = request.Write is Put && request.Observed.PreviousDot == default;
+        var isNewValue = request.Write is Put or MergeableUpdate { Removals.IsEmpty: true } && request.Observed.PreviousDot == default;
         var level = Space?.Own == SpaceLevel.Critical ? SpaceLevel.Critical : request.QuorumSpace;
         if (!isNewValue || SpaceRules.Allows(level, row.Id.Key.Span, row.Span, record)) return false;
         ReplyNow(write, SpaceRules.Refusal);

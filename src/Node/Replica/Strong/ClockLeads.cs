@@ -57,11 +57,11 @@ internal static class ClockLeads
 
     /// <summary>True if a retry's first attempt may have been applied while the key was ordinary, without leaving a mark.</summary>
     /// <param name="register">The key's register.</param>
-    /// <param name="request">The request. Only puts and deletes can be sent to an ordinary key.</param>
+    /// <param name="request">The request. Only puts, deletes and updates can be sent to an ordinary key.</param>
     /// <param name="now">Unix time in milliseconds.</param>
     public static bool MayRepeatOrdinaryWrite(Register register, ClientRequest request, long now)
     {
-        if (request is not (WriteRequest { WriteId: { IsRetry: true } id } and (Put or Delete))) return false;
+        if (request is not (WriteRequest { WriteId: { IsRetry: true } id } and (Put or Delete or MergeableUpdate))) return false;
         if (register.Past.IsEmpty || !RegisterWriters.HasTimestamp(id) || Knows(register, id)) return false;
         // A stamp that is this far ahead may have been beyond the maximum when it was first sent.
         var isFarAhead = new HybridTimestamp(id.Number).UnixMilliseconds - now > MaximumMilliseconds / 2;

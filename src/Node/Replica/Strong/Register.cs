@@ -8,7 +8,7 @@ namespace AkkaKv.Node;
 /// <param name="Revision">The key's revision after the write; 0 if the write was rejected and the key has no value.</param>
 internal readonly record struct RegisterResponse(bool IsMade, ulong Revision)
 {
-    /// <summary>The sum that an <see cref="Add"/> produced, or a lease's fencing token.</summary>
+    /// <summary>The sum that an <see cref="Add"/> produced, a lease's fencing token, or the size that made an update too large.</summary>
     public long Number { get; init; }
 
     /// <summary>Why the stored value is incompatible with the write; null if that was not the reason for the rejection.</summary>
@@ -195,12 +195,14 @@ internal sealed record Register
     /// <param name="now">Unix time in milliseconds.</param>
     /// <param name="isLeaseOver">True if the register is a lease that has definitely expired for its holder.</param>
     /// <param name="terms">For an <see cref="Acquire"/>: whether it is the caller's turn, and the lowest fencing token.</param>
+    /// <param name="valueBytesLimit">For a <see cref="MergeableUpdate"/>: the largest size to which the value may grow.</param>
     /// <returns>
     /// The next register (the same instance if nothing changes) and the result. The result is null if the write is too old to deduplicate:
     /// it may or may not have taken effect earlier, and is not applied.
     /// </returns>
     public (Register Next, RegisterResponse? Answer) Apply(
-        WriteRequest write, bool isRepeated, long now, bool isLeaseOver = false, LeaseTerms terms = default)
+        WriteRequest write, bool isRepeated, long now, bool isLeaseOver = false, LeaseTerms terms = default,
+        int valueBytesLimit = int.MaxValue)
     {
         Invariant.Assert(write.WriteId is not null);
         var held = At(now);
@@ -208,7 +210,7 @@ internal sealed record Register
         if (held.IsDuplicate(id, out var original)) return (held, original);
 
         var isAllowed = held.Meets(write.Condition) || held.DeletesListedValue(write);
-        var (made, result) = isAllowed ? held.Make(write, id, now, isLeaseOver, terms) : default;
+        var (made, result) = isAllowed ? held.Make(write, id, now, isLeaseOver, terms, valueBytesLimit) : default;
         if (made is not null)
         {
             var done = result with { IsMade = true, Revision = made.Revision };
@@ -239,7 +241,8 @@ internal sealed record Register
         write is Delete && Jump?.To == Revision && (this with { Revision = Jump.From }).Meets(write.Condition);
 
     /// <summary>Applies a write whose condition is met. The register is null if the current value or lease rules the write out.</summary>
-    private (Register? Made, RegisterResponse Answer) Make(WriteRequest write, WriteId id, long now, bool isLeaseOver, LeaseTerms terms)
+    private (Register? Made, RegisterResponse Answer) Make(
+        WriteRequest write, WriteId id, long now, bool isLeaseOver, LeaseTerms terms, int valueBytesLimit)
     {
         switch (write)
         {
@@ -251,6 +254,9 @@ internal sealed record Register
                 return Lease is null && Single(now) is { } single
                     ? single.Sum(add, id, now)
                     : (null, new RegisterResponse { Unfit = UnfitValueReason.NoNumber });
+            case MergeableUpdate update:
+                return Single(now)?.Updated(update, id, now, valueBytesLimit)
+                    ?? (null, new RegisterResponse { Unfit = UnfitValueReason.WrongType });
             case Acquire acquire:
                 return Leased(acquire, id, isLeaseOver, terms);
             case Release release:
@@ -321,6 +327,18 @@ internal sealed record Register
             WrittenBy = id.AsFirst(),
         };
         return (made, new RegisterResponse { Number = sum });
+    }
+
+    private (Register? Made, RegisterResponse Answer) Updated(MergeableUpdate update, WriteId id, long now, int valueBytesLimit)
+    {
+        var (json, failure) = MergeableJson.Apply(IsDeleted ? null : (Value, ContentType), update, valueBytesLimit);
+        if (failure is ValueTooLarge large) return (null, new RegisterResponse { Number = large.Bytes });
+        if (failure is UnfitValue unfit) return (null, new RegisterResponse { Unfit = unfit.Reason });
+
+        var put = new Put(update.Key, json) { ContentType = update.Type.ContentType(), TimeToLive = update.TimeToLive };
+        var made = With(put, id, now);
+        var keepsExpiry = update.TimeToLive is null && !IsDeleted;
+        return (keepsExpiry ? made with { ExpiresAtUnixMilliseconds = ExpiresAtUnixMilliseconds } : made, default);
     }
 
     private Register With(Put put, WriteId id, long now) => this with

@@ -18,6 +18,9 @@ internal sealed class RegisterCall(ClientRequest request, Action<ClientReply> re
     /// </summary>
     public VersionVector? Seen { get; init; }
 
+    /// <summary>The largest size to which a <see cref="MergeableUpdate"/> may grow the value.</summary>
+    public int ValueBytesLimit { get; init; } = int.MaxValue;
+
     /// <summary>When to stop waiting for slow replicas, in monotonic milliseconds. If null, the coordinator sets its default.</summary>
     public long? Deadline { get; set; }
 
@@ -77,11 +80,13 @@ internal sealed class RegisterCall(ClientRequest request, Action<ClientReply> re
 
         if (Seen is not null && !(held.At(now).Before is { } before && before.Siblings.All(version => Seen.Covers(version.Dot))))
             write = write with { Condition = WriteCondition.Never };
-        var (next, result) = held.Apply(write, IsRepeated, now, isLeaseOver: terms.RemainingMilliseconds == 0, terms);
+        var (next, result) = held.Apply(write, IsRepeated, now, isLeaseOver: terms.RemainingMilliseconds == 0, terms, ValueBytesLimit);
         return (next, result switch
         {
+            { IsMade: true } when write is MergeableUpdate update => Updated(update, next),
             { IsMade: true } done => Done(write, done),
             { Unfit: { } reason } => new UnfitValue(reason),
+            { Number: > 0 and var bytes } => new ValueTooLarge(bytes, ValueBytesLimit),
             { IsHeld: true } => Held(held, terms),
             { } refused => Refused(write.Condition.Kind, refused.Revision) with { IsRecorded = write.WriteId is { IsRetry: true } },
             // This is the only attempt, so the write has not taken effect, and never will under this stamp.
@@ -136,6 +141,12 @@ internal sealed class RegisterCall(ClientRequest request, Action<ClientReply> re
             _ => new Deleted(context, etag, version),
         };
     }
+
+    /// <summary>A retry gets the current value, or nothing if the key has been deleted or replaced since.</summary>
+    private Updated Updated(MergeableUpdate update, Register register) =>
+        update.OmitsMetadata || register.ContentType != update.Type.ContentType()
+            ? new Updated(default, default, "", "")
+            : new Updated(register.Value, ContextOf(register), register.ETag, register.Version);
 
     private static LeaseHeld Held(Register register, LeaseTerms terms)
     {

@@ -13,6 +13,7 @@ internal static class MessageSizes
     {
         Get get => new RequestSize(1, get.Key.Length),
         Put put => new RequestSize(1, put.Key.Length + put.Value.Length),
+        MergeableUpdate update => new RequestSize(1, update.Key.Length + (int)update.Bytes),
         ClientRequest other => new RequestSize(1, other.Key.Length),
         MultiRequest several => Sum(several.Requests) with { IsSplit = true },
         Transact { Operations.IsDefault: false } transaction => Sum(transaction.Operations),

@@ -23,7 +23,8 @@ internal static class CoordinatorChecks
     public static RequestFailure? ValidateWrite(CoordinatorEnvironment environment, Ring ring, in WriteIntent write)
     {
         var isUnsafe = (write.Policy == ConflictPolicy.LastWriteWins && !environment.Clocks.CanTimestamp)
-            || (write.Request is Put { TimeToLive: not null } && !environment.Clocks.CanCheckExpiry);
+            || (write.Request is Put { TimeToLive: not null } or MergeableUpdate { TimeToLive: not null }
+                && !environment.Clocks.CanCheckExpiry);
         return isUnsafe ? ClockFailure(environment, ring) : null;
     }
 

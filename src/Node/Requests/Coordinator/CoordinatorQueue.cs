@@ -109,7 +109,7 @@ internal sealed class CoordinatorQueue : ICoordinatorPort
     private static bool MayAddSibling(WriteRequest write, Ring ring)
     {
         var key = write.Key.Span;
-        if (write.Condition.Kind != WriteConditionKind.None || ring.Conflicts.IsStrong(key)) return false;
+        if (write is MergeableUpdate || write.Condition.Kind != WriteConditionKind.None || ring.Conflicts.IsStrong(key)) return false;
         var policy = ring.Conflicts.Of(key);
         return policy == ConflictPolicy.KeepConcurrent || (policy != ConflictPolicy.LastWriteWins && !write.Context.IsEmpty);
     }

@@ -54,7 +54,7 @@ internal sealed record PlainReply : DeferredReply
         Ring ring, Get request, Token token, ReadOnlyMemory<byte> record, ulong purgeNumber, ClockMonitor clocks, DateTimeOffset now)
     {
         var entries = default(PlainRecord.EntryBuffer);
-        if (!TryRead(ring, request, record, entries, out var plain) || plain.IsTombstone) return null;
+        if (!TryRead(ring, request, record, entries, out var plain) || plain.IsTombstone || MergeableTypes.IsState(plain)) return null;
         var time = plain.ExpiresAtUnixMilliseconds is null ? 0 : now.ToUnixTimeMilliseconds();
         if (plain.ExpiresAtUnixMilliseconds is { } end && (time >= end || !clocks.CanCheckExpiry)) return null;
         return new PlainReply(MessageKind.Found, ring, request, token, record, plain.Entries.Length, purgeNumber, time)
@@ -67,7 +67,7 @@ internal sealed record PlainReply : DeferredReply
     public static PlainReply? ToWrite(Ring ring, WriteRequest request, Token token, ReadOnlyMemory<byte> record, ulong purgeNumber)
     {
         var entries = default(PlainRecord.EntryBuffer);
-        if (!TryRead(ring, request, record, entries, out var plain)) return null;
+        if (request is MergeableUpdate || !TryRead(ring, request, record, entries, out var plain)) return null;
         var kind = request is Put ? MessageKind.Written : MessageKind.Deleted;
         return new PlainReply(kind, ring, request, token, record, plain.Entries.Length, purgeNumber, 0);
     }

@@ -35,7 +35,9 @@ internal sealed class StrongOperation : Operation
     public override void Begin()
     {
         var (request, seen) = (_request, default(VersionVector));
-        if (request is WriteRequest write && !write.Context.IsEmpty)
+
+        // Additions do not depend on what their writer has seen.
+        if (request is WriteRequest { Context.IsEmpty: false } write and not MergeableUpdate { Removals.IsEmpty: true })
         {
             if (Contexts.Decode(Ring, _token, write.Context, out var context) is { } failure)
             {
@@ -51,6 +53,7 @@ internal sealed class StrongOperation : Operation
         {
             Seen = seen,
             Deadline = Deadline,
+            ValueBytesLimit = Coordinator.Environment.ValueBytesLimit,
         };
         Coordinator.Registers.Start(_call);
     }

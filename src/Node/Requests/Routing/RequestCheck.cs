@@ -60,6 +60,12 @@ internal static class RequestCheck
             ? new BadRequest("Not every node is known to support a time to live on counters. Nothing was added. Upgrade all nodes first.")
             : null;
 
+    /// <summary>Rejects a request that would store a format before the upgrade is finalized.</summary>
+    public static RequestFailure? ValidateFormat(IProtocolMessage request, Ring ring) =>
+        request is MergeableUpdate && !GatedFeature.MergeableValues.IsEnabledIn(ring.Document)
+            ? new BadRequest(GatedFeature.MergeableValues.Refusal)
+            : null;
+
     private static bool IsReservedFor(ClientRequest request) => request switch
     {
         Get => ReservedKeys.IsInternal(request.Key.Span) && !request.Key.Span.SequenceEqual(RunningBackups.Key),

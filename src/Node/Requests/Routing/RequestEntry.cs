@@ -21,6 +21,7 @@ internal sealed class RequestEntry(RequestRouterEnvironment environment)
         ?? RequestCheck.ValidateQuorum(request, ring!, ring!.DataCenterOf(environment.Self))
         ?? RequestCheck.ValidateRule(request, ring)
         ?? RequestCheck.ValidateFeatures(request, environment.AllNodesSupport)
+        ?? RequestCheck.ValidateFormat(request, ring)
         ?? RequestCheck.ValidateRetry(request, ring);
 
     /// <summary>Adds a valid request that has no ticket to a permit, or returns its rejection.</summary>
@@ -32,7 +33,7 @@ internal sealed class RequestEntry(RequestRouterEnvironment environment)
     {
         // The router assigns the missing write IDs, and those of strong keys.
         var isComplete = request is Get
-            || (request is Put { WriteId: not null } or Delete { WriteId: not null } && IsOrdinaryWrite(request, ring));
+            || (request is WriteRequest { WriteId: not null } and (Put or Delete or MergeableUpdate) && IsOrdinaryWrite(request, ring));
         if (!isComplete || Validate(request, ring) is not null) return null;
 
         // The router looks for a coordinator that reaches more owners.

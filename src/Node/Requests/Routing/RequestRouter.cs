@@ -86,6 +86,8 @@ internal sealed class RequestRouter<TClient>
         _writers = new RegisterWriters(environment.Time);
     }
 
+    private WriterPool UpdateWriters => field ??= new WriterPool(new WriteIdSource { Time = _environment.Time });
+
     /// <summary>Requests in flight.</summary>
     public int Count => _inFlight.Count;
 
@@ -337,13 +339,19 @@ internal sealed class RequestRouter<TClient>
         if (routed.HasPooledWriteId) return true;
 
         // A strong key deduplicates by (writer, timestamp). If the client's ID has no timestamp, borrow one from this node's pool.
-        routed.HasPooledWriteId = isStrong && !RegisterWriters.HasTimestamp(write.WriteId);
+        routed.HasPooledWriteId = isStrong && (routed.HasUpdateWriter || !RegisterWriters.HasTimestamp(write.WriteId));
         if (routed.HasPooledWriteId) routed.Request = write with { WriteId = _writers.Take() };
         // Otherwise convert the client's ID to the form that a strong key stores, or back if the key is no longer strong.
         else if (isStrong || wasStrong) routed.Request = write with { WriteId = write.WriteId!.Value.StoredForm };
-        // An ordinary key accepts any ID.
-        else if (write.WriteId is null) routed.Request = write with { WriteId = _environment.WriteIds.Next() };
+        else if (write.WriteId is null) routed.Request = write with { WriteId = NextOrdinaryId(routed) };
         return true;
+    }
+
+    /// <summary>An ordinary key accepts any ID, but a counter, set or map remembers each writer, so updates reuse them.</summary>
+    private WriteId NextOrdinaryId(RoutedRequest<TClient> routed)
+    {
+        routed.HasUpdateWriter = routed.Request is MergeableUpdate;
+        return routed.HasUpdateWriter ? UpdateWriters.Take(routed.Token) : _environment.WriteIds.Next();
     }
 
     /// <summary>
@@ -536,6 +544,7 @@ internal sealed class RequestRouter<TClient>
         _inFlight.Remove(routed.Number);
         _hedged.Forget(routed);
         if (routed.HasPooledWriteId) _writers.Return(((WriteRequest)routed.Request).WriteId!.Value);
+        else if (routed.HasUpdateWriter) UpdateWriters.Complete(routed.Token, ((WriteRequest)routed.Request).WriteId!.Value, reply);
         if (reply is RequestFailure && routed.Sloppy is { } sloppy) reply = sloppy.Reply;
         reply = _entry.Complete(routed.Request, reply, _ring!);
         _environment.Admission.Release(routed.Permit, Now - routed.ReceivedAt);

@@ -24,6 +24,9 @@ internal sealed class RoutedRequest<TClient> : IHedgeableRequest<RoutedAttempt>
     /// <summary>True if the write's ID was borrowed from the router's <see cref="RegisterWriters"/> and must be returned.</summary>
     public bool HasPooledWriteId { get; set; }
 
+    /// <summary>True if the write's ID was borrowed from the router's <see cref="WriterPool"/>, for an update of an ordinary key.</summary>
+    public bool HasUpdateWriter { get; set; }
+
     /// <summary>Monotonic milliseconds.</summary>
     public required long ReceivedAt { get; init; }
 

@@ -61,7 +61,7 @@ internal sealed class LaneDelivery(
     public void ToCoordinator(Token token, CoordinatorWork work)
     {
         // The peer tries the next owner at once. A write that was in flight when the lane closed would have an unknown outcome.
-        if (work.Request is Get or Put or Delete && receivers.IsStopping())
+        if (work.Request is Get or Put or Delete or MergeableUpdate && receivers.IsStopping())
             lane.Tell(new WorkResponse(work.Number, new NotReady("it is stopping")), lane);
         else
             _toCoordinators.Add(receivers.Path.CoordinatorOf(token), work);

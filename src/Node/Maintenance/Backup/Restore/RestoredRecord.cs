@@ -22,7 +22,7 @@ internal static class RestoredRecord
     {
         var actor = new VersionActor(VersionActor.Restore, restoreId);
         var buffer = default(PlainRecord.EntryBuffer);
-        if (stored is null && PlainRecord.TryRead(backup.Span, buffer, out var plain))
+        if (stored is null && PlainRecord.TryRead(backup.Span, buffer, out var plain) && !MergeableTypes.IsState(plain))
         {
             // The common case copies the value once and decodes nothing else.
             _ = backup.Span.Overlaps(plain.Value, out var offset);

@@ -26,7 +26,8 @@ internal static class SpaceRules
         int? after = call.Request switch
         {
             Put put => put.Value.Length,
-            Add => 0,
+            Add or UpdateCounter => 0,
+            MergeableUpdate { Removals.IsEmpty: true } update => held.Value.Length + (int)update.Bytes,
             StageIntent stage => stage.Intent.Value?.Bytes.Length,
             _ => null,
         };

@@ -7,19 +7,29 @@ internal static class ReadBeforeWrite
 {
     /// <summary>
     /// A put without a context supersedes what the local replica holds, so it needs no read unless that replica may be missing writes. A
-    /// delete without a context always reads, because it must also supersede what was acknowledged elsewhere.
+    /// delete or removal without a context always reads, because it must also supersede what was acknowledged elsewhere.
     /// </summary>
     public static bool IsRequired(CoordinatorEnvironment environment, Ring ring, in WriteIntent write, bool hasContext) =>
         write.IsConditional
         || NeedsLatestTimestamp(environment.Self, ring, write)
         || NeedsOwnerQuorum(environment, write)
-        || (!hasContext && (write.Request is Delete || MayHaveMissedWrites(environment, ring, write)));
+        || (!hasContext && (write.Request is Delete || write.IsBlindRemoval || MayHaveMissedWrites(environment, ring, write)));
 
     /// <summary>
     /// True if a read is worth a short wait. A retry looks for <see cref="RetryMarks"/>, and a write that supersedes a single dot can do so
     /// only if the local replica holds that version.
     /// </summary>
     public static bool IsUseful(in WriteIntent write, Dot ownDot) => write.Id.IsRetry || ownDot != default;
+
+    /// <summary>
+    /// True if a removal should read a quorum in every data center. It leaves no horizon like a delete's, so it can remove only the
+    /// additions that it finds. It does not depend on the other data centers, and waits only briefly for them.
+    /// </summary>
+    public static bool ReadsAllDataCenters(CoordinatorEnvironment environment, Ring ring, in WriteIntent write) =>
+        write.IsBlindRemoval && ring.DataCenters.Length > 1
+        && ring.RequirementOf(
+            ring.PartitionOf(write.Token), Consistency.EachQuorum, ring.Document.ReadQuorum, ring.DataCenterOf(environment.Self))
+            .Unreachable(environment.IsReachable) is null;
 
     /// <summary>
     /// Under last-write-wins, the new timestamp must exceed that of every superseded version. No clock can guarantee that, so versions that

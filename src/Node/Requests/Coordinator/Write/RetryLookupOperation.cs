@@ -10,7 +10,7 @@ internal sealed class RetryLookupOperation(Coordinator coordinator, ulong ticket
     : Operation(coordinator, ticket, ring, deadline)
 {
     /// <summary>The limit with several data centers. It allows for a round trip between continents, but not for a congested link.</summary>
-    private const long RemoteLimitMilliseconds = 400;
+    public const long RemoteLimitMilliseconds = 400;
 
     /// <summary>
     /// How long after this node has adopted a ring a write may still begin under an earlier one. It covers nodes that learn of the ring

@@ -2,16 +2,18 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>A put or delete, and what it means under the key's conflict policy. Computed once per request.</summary>
+/// <summary>A put, delete or update, and what it means under the key's conflict policy. Computed once per request.</summary>
 internal readonly struct WriteIntent
 {
     public WriteIntent(WriteRequest request, Ring ring)
     {
-        Invariant.Assert(request is Put or Delete);
+        Invariant.Assert(request is Put or Delete or MergeableUpdate);
         Invariant.Assert(request.WriteId is not null);
         Request = request;
         Token = Token.Of(request.Key.Span);
-        Policy = ring.Conflicts.Of(request.Key.Span);
+
+        // Under any policy, an update keeps the concurrent versions, because readers merge them.
+        Policy = request is MergeableUpdate ? ConflictPolicy.KeepConcurrent : ring.Conflicts.Of(request.Key.Span);
     }
 
     public WriteRequest Request { get; }
@@ -45,6 +47,9 @@ internal readonly struct WriteIntent
 
     /// <summary>True for a delete that must also remove the versions that its client has not read.</summary>
     public bool IsBlindDelete => Request is Delete && !HasContext && !IsConditional;
+
+    /// <summary>True for an update that must also remove the additions that its client has not read.</summary>
+    public bool IsBlindRemoval => Request is MergeableUpdate { Removals.IsEmpty: false } && !HasContext;
 
     /// <summary>Creates the request that asks the local replica to assign a dot and store the write.</summary>
     /// <param name="supersedes">The versions that the write supersedes.</param>

@@ -4,8 +4,8 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Coordinates one put or delete of an ordinary (not strong) key. It runs on one of the key's owners (its N replicas) or, if none is
-/// reachable, on a fallback node.
+/// Coordinates one put, delete or update of an ordinary (not strong) key. It runs on one of the key's owners (its N replicas) or, if none
+/// is reachable, on a fallback node.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -231,6 +231,12 @@ internal sealed class WriteOperation : Operation
         var (level, byDefault) = _write.Id.IsRetry && !_write.IsConditional && !ReadBeforeWrite.NeedsOwnerQuorum(Environment, _write)
             ? (_write.Request.W, Ring.Document.WriteQuorum)
             : (Consistency.Default, Ring.Document.ReadQuorum);
+        if (ReadBeforeWrite.ReadsAllDataCenters(Environment, Ring, _write))
+        {
+            level = Consistency.EachQuorum;
+            _readEndsAt = now + Math.Min(RetryLookupOperation.RemoteLimitMilliseconds, (Deadline - now) / 2);
+        }
+
         _read ??= new QuorumRead(Coordinator, this);
         _read.Begin(Ring, new RowId(_write.Token, _write.Key), level, mustFind, isStrict: false, byDefault);
         TryCompleteRead();
@@ -319,6 +325,7 @@ internal sealed class WriteOperation : Operation
         Coordinator.CancelRequests(this);
         var request = CreateDotRequest();
         request.QuorumSpace = QuorumSpace;
+        if (_write.Request is MergeableUpdate) request.Terms = UpdateTerms.Of(Environment, Ring, _write);
         if (_replication.MayLackMajority) Coordinator.LastMinorityWriteAt = Coordinator.Now;
         if (ProtectedSince() is { } since) request.ProtectedSince = since;
         if (SpansDataCenters && _write.Policy != ConflictPolicy.LastWriteWins) OrderAcrossDataCenters(request);
@@ -342,6 +349,7 @@ internal sealed class WriteOperation : Operation
     private long? ProtectedSince()
     {
         if (_context is not null && _write.Policy != ConflictPolicy.LastWriteWins) return null;
+        if (_write is { Request: MergeableUpdate, IsBlindRemoval: false }) return null;
 
         // A write that already has a dot is returned as a timeout, which a released router would pass on to its client.
         if (_assigned is not null && !Environment.AllNodesSupport(NodeFeature.OverdueWrites)) return null;
@@ -360,6 +368,10 @@ internal sealed class WriteOperation : Operation
             case DotAssigned assigned:
                 _state = State.Replicating;
                 Replicate(assigned);
+                break;
+
+            case UpdateRejected rejected:
+                Fail(rejected.Failure);
                 break;
 
             // Another write changed the key after the condition was checked. Every such retry means that some other writer succeeded.
@@ -421,7 +433,7 @@ internal sealed class WriteOperation : Operation
             Deadline = Coordinator.Now + Environment.HintAfterMilliseconds;
             Replicate(assigned);
         }
-        else if (reply is ReplicaRefusal)
+        else if (reply is ReplicaRefusal or UpdateRejected)
         {
             Coordinator.EndBackground(this);
         }
@@ -441,6 +453,7 @@ internal sealed class WriteOperation : Operation
         _sentAt = Coordinator.Now;
         _siblingWarning = assigned.HasSiblings ? Environment.Siblings.WarningOf(assigned.Record) : "";
         if (_siblingWarning.Length > 0) Environment.Meters.SiblingWarnings.Add(1);
+        if (assigned.Evictions > 0) Environment.Meters.MergeableEvictions.Add(assigned.Evictions);
         _replication.Begin(assigned, isResend: false);
         Advance();
     }
@@ -533,13 +546,14 @@ internal sealed class WriteOperation : Operation
         // The record has a dot from a new member. The response's context can only be encoded once this node's ring lists that member.
         if (!Coordinator.Ring!.ContextCodec.Knows(_assigned!.Record.Vector)) return;
 
-        if (!needsNewDot)
-            Respond(WriteResponses.Success(Coordinator.Ring, _write, _assigned, ViewOfWriter(), _siblingWarning, _replication));
-        else if (Coordinator.Now < Deadline)
-            SupersedeUnseen(_unseen!);
-        else
-            Respond(TimedOut());
+        if (!needsNewDot) Respond(Success(Coordinator.Ring, _assigned));
+        else if (Coordinator.Now < Deadline) SupersedeUnseen(_unseen!);
+        else Respond(TimedOut());
     }
+
+    private WriteDone Success(Ring ring, DotAssigned assigned) => _write.Request is MergeableUpdate
+        ? WriteResponses.Updated(ring, _write, assigned, _replication)
+        : WriteResponses.Success(ring, _write, assigned, ViewOfWriter(), _siblingWarning, _replication);
 
     private WriterView ViewOfWriter() => WriterView.Of(
         _assigned!.Record,

@@ -3,7 +3,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Builds the client's response to a put or delete.</summary>
+/// <summary>Builds the client's response to a put, delete or update.</summary>
 internal static class WriteResponses
 {
     public static WriteDone Success(
@@ -18,6 +18,23 @@ internal static class WriteResponses
             Replicas = write.Request.WantsReplicas ? replication.DurableNames() : [],
             UnseenReplaced = UnreadSiblingsReplaced(write, assigned),
             Siblings = view.Siblings,
+            IsRemote = replication.DependsOnRemoteFallback,
+        };
+    }
+
+    /// <summary>An update supersedes all siblings, so the response has the whole value and its context.</summary>
+    public static Updated Updated(Ring ring, in WriteIntent write, DotAssigned assigned, Replication replication)
+    {
+        var record = assigned.Record;
+        var updated = write.Request.OmitsMetadata
+            ? new Updated(default, default, "", "")
+            : new Updated(
+                record.Versions[0].Value, Presenter.ContextOf(ring, write.Token, record, assigned.PurgeNumber), Presenter.ETagOf(record),
+                Presenter.VersionOf(ring, record));
+        return updated with
+        {
+            IsRetried = record.Siblings[0].WriteId.IsRetry,
+            Replicas = write.Request.WantsReplicas ? replication.DurableNames() : [],
             IsRemote = replication.DependsOnRemoteFallback,
         };
     }

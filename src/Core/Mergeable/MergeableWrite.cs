@@ -1,0 +1,161 @@
+namespace AkkaKv.Protocol;
+
+/// <summary>The result of a <see cref="MergeableWrite"/>.</summary>
+/// <param name="State">The encoded state of the new sibling, which supersedes all others.</param>
+/// <param name="ExpiresAtUnixMilliseconds">Its expiry.</param>
+/// <param name="Evictions">How many write IDs or pending removals were forgotten early, because there were too many.</param>
+/// <param name="Failure">Why the update was rejected; the other members are then empty.</param>
+internal readonly record struct MergeableOutcome(
+    ReadOnlyMemory<byte> State, long? ExpiresAtUnixMilliseconds, int Evictions, RequestFailure? Failure)
+{
+    public static MergeableOutcome Rejected(RequestFailure failure) => new(default, null, 0, failure);
+}
+
+/// <summary>One attempt of an update of an ordinary key, at the replica that assigns its dot. Pure.</summary>
+internal sealed record MergeableWrite
+{
+    /// <summary>The most removals that a value keeps for additions that have not arrived.</summary>
+    public const int PendingRemovalLimit = 1024;
+
+    /// <summary>A control character takes one byte in a state, and six in JSON.</summary>
+    private const int JsonBytesPerStateByte = 6;
+
+    /// <summary>The update, with a write ID.</summary>
+    public required MergeableUpdate Update { get; init; }
+
+    public required Dot Dot { get; init; }
+
+    /// <summary>Later than the timestamps of all stored siblings.</summary>
+    public required HybridTimestamp Timestamp { get; init; }
+
+    /// <summary>Unix time in milliseconds.</summary>
+    public required long Now { get; init; }
+
+    public required int ValueBytesLimit { get; init; }
+
+    /// <summary>What the client has seen; null if its removals apply to everything that is stored.</summary>
+    public VersionVector? Context { get; init; }
+
+    public ConflictPolicy Policy { get; init; }
+
+    /// <summary>True if all owners of the key are in contact, so that other attempts of earlier updates have arrived.</summary>
+    public bool IsSettled { get; init; } = true;
+
+    private WriteId Id => Update.WriteId!.Value;
+
+    private long NowSeconds => Now / 1000;
+
+    public MergeableOutcome Apply(Record? stored)
+    {
+        var live = LiveVersions(stored);
+        if (live.Exists(version => version.State?.Type != Update.Type))
+            return MergeableOutcome.Rejected(new UnfitValue(UnfitValueReason.WrongType));
+        var before = live.Count == 0 ? new MergeableState(Update.Type) : live[0].State!;
+        var expiresAt = live.Count == 0 ? null : live[0].Version.ExpiresAtUnixMilliseconds;
+
+        var key = WriteKey.Of(Id);
+        var isRepeat = before.Writes.Contains(key) || HasRetryMark(stored);
+        if (!isRepeat && Id.IsRetry && before.Writes.MayHaveForgotten(key))
+            return MergeableOutcome.Rejected(RequestTimeout.OfExpiredWriteId());
+
+        // A repeat still takes a dot. That replicates the first attempt, and leaves the mark that stops a late one.
+        var past = stored?.Vector ?? VersionVector.Empty;
+        var after = Expire(before, past);
+        after = isRepeat ? AddToCounter(after, 0) : Change(after, stored, key);
+        var bounded = WithinLimits(after);
+        var evictions = CountRemembered(after) - CountRemembered(bounded);
+        var encoded = StateCodec.Encode(bounded with { Lineage = before.Lineage.Advance(Dot, past).Retain(bounded) });
+
+        if (!isRepeat && CheckLimits(before, bounded, encoded.Length) is { } failure) return MergeableOutcome.Rejected(failure);
+        if (Update.TimeToLive is { } time && (!isRepeat || live.Count == 0)) expiresAt = Now + (long)Math.Ceiling(time.TotalMilliseconds);
+        return new MergeableOutcome(encoded, expiresAt, evictions, Failure: null);
+    }
+
+    private static int CountRemembered(MergeableState state) => state.Writes.Entries.Length + state.PendingRemovals.Length;
+
+    private static MergeableState WithinLimits(MergeableState state) => state with
+    {
+        Writes = state.Writes.WithinLimit(),
+        PendingRemovals = state.PendingRemovals.Length <= PendingRemovalLimit
+            ? state.PendingRemovals
+            : [.. state.PendingRemovals.OrderBy(removal => removal.AppliedAt).TakeLast(PendingRemovalLimit)],
+    };
+
+    private List<MergedVersion> LiveVersions(Record? stored)
+    {
+        if (stored is null) return [];
+        var versions = MergeableVersions.Merge(stored);
+        if (Policy == ConflictPolicy.LastWriteWins && versions.Count > 1)
+            versions = [versions.MaxBy(version => (version.Version.Timestamp, version.Version.Dot))];
+        var now = DateTimeOffset.FromUnixTimeMilliseconds(Now);
+        versions.RemoveAll(version => version.Version.IsDeletedAt(now));
+        return versions;
+    }
+
+    /// <summary>True if a retry of this update has been applied, even if a delete has removed it since.</summary>
+    private bool HasRetryMark(Record? stored) =>
+        stored is { SupersededCopies.IsEmpty: false } && stored.SupersededCopies.Any(copy => copy.WriteId.IsSameWriteAs(Id));
+
+    /// <summary>Drops what merges no longer need.</summary>
+    private MergeableState Expire(MergeableState state, VersionVector past)
+    {
+        var expiredBefore = state.Writes.ExpiredBefore(NowSeconds, IsSettled);
+        return state with
+        {
+            Writes = state.Writes.At(NowSeconds, IsSettled),
+            Shares = CounterShare.WithoutPruned(state.Shares, state.Lineage, actor => past.CounterOf(actor) == 0),
+            PendingRemovals = Array.FindAll(
+                state.PendingRemovals, removal => removal.AppliedAt >= expiredBefore && !past.Descends(removal.Context)),
+        };
+    }
+
+    private MergeableState Change(MergeableState state, Record? stored, WriteKey key)
+    {
+        var amount = (Update as UpdateCounter)?.Add ?? 0;
+        state = state with { Writes = state.Writes.With(new RecentWrite(key, Dot, NowSeconds, amount, Id.IsRetry)) };
+        if (Update is UpdateCounter) return AddToCounter(state, amount);
+        if (!Update.Removals.IsEmpty) state = Remove(state, stored);
+        return state with { Elements = ElementEdits.Put(state.Elements, ElementEdits.Written(Update, Dot, Timestamp)) };
+    }
+
+    private MergeableState Remove(MergeableState state, Record? stored)
+    {
+        var names = ElementEdits.RemovedNames(Update);
+        if (Context is not { } context) return state with { Elements = ElementEdits.Remove(state.Elements, names, _ => true) };
+
+        if (stored is not null)
+        {
+            var duplicates = new DuplicateAttempts(stored, state.Writes.Entries);
+            var lineage = state.Lineage;
+            state = state with { Elements = ElementEdits.Remove(state.Elements, names, dot => duplicates.HasSeen(context, dot, lineage)) };
+        }
+
+        if ((stored?.Vector ?? VersionVector.Empty).Descends(context)) return state;
+        return state with { PendingRemovals = [.. state.PendingRemovals, new PendingRemoval(Dot, NowSeconds, context, names)] };
+    }
+
+    /// <summary>Every write of a counter extends its actor's share, because a merge takes a missing part for deleted.</summary>
+    private MergeableState AddToCounter(MergeableState state, long amount)
+    {
+        if (state.Type != MergeableType.Counter) return state;
+        var index = Array.FindIndex(state.Shares, share => share.Actor == Dot.Actor);
+        if (index < 0) return state with { Shares = [.. state.Shares.Append(CounterShare.Begin(Dot, amount)).OrderBy(one => one.Actor)] };
+
+        CounterShare[] shares = [.. state.Shares];
+        shares[index] = shares[index].Add(Dot.Counter, amount, state.Writes.HasOutage);
+        if (shares[index].Canceled.Length > 0)
+        {
+            var remembered = state.Writes.Entries.Where(write => write.Dot.Actor == Dot.Actor).Select(write => write.Dot.Counter);
+            shares[index] = shares[index].FinalizeBelow(remembered.Append(Dot.Counter).Min());
+        }
+
+        return state with { Shares = shares };
+    }
+
+    private RequestFailure? CheckLimits(MergeableState before, MergeableState after, int stateBytes)
+    {
+        if (after.Type == MergeableType.Counter) return MergeableLimits.CheckSum(before.Number, after.Number);
+        if ((long)stateBytes * JsonBytesPerStateByte <= ValueBytesLimit) return null;
+        return MergeableLimits.CheckSize(MergeableJson.Measure(before), MergeableJson.Measure(after), ValueBytesLimit);
+    }
+}

@@ -1,0 +1,98 @@
+namespace AkkaKv.Protocol;
+
+/// <summary>One sibling's part in a merge.</summary>
+/// <param name="Past">What its writer had seen.</param>
+/// <param name="State">What it holds. For a delete or a value of another type, that is nothing.</param>
+internal readonly record struct Branch(VersionVector Past, MergeableState State);
+
+/// <summary>Merges the siblings of a record into one counter, set or map. The result does not depend on their order.</summary>
+internal static class StateMerge
+{
+    public static MergeableState Of(Record record, IReadOnlyList<Branch> branches)
+    {
+        if (branches is [var only]) return only.State;
+        var states = branches.Select(branch => branch.State).ToList();
+        var lineage = Lineage.Merge(states.Select(state => state.Lineage));
+        var writes = states.SelectMany(state => state.Writes.Entries).Distinct().ToList();
+        var duplicates = new DuplicateAttempts(record, writes);
+
+        PendingRemoval[] removals =
+            [.. states.SelectMany(state => state.PendingRemovals).DistinctBy(removal => removal.Dot).OrderBy(removal => removal.Dot)];
+        var elements = MergeElements(branches, lineage, duplicates);
+        foreach (var removal in removals)
+            elements = ElementEdits.Remove(elements, removal.Names, dot => duplicates.HasSeen(removal.Context, dot, lineage));
+
+        return new MergeableState(states[0].Type)
+        {
+            Elements = elements,
+            Shares = states[0].Type == MergeableType.Counter ? MergeShares(branches, lineage, writes, duplicates) : [],
+            Lineage = lineage,
+            Writes = RecentWrites.Merge([.. states.Select(state => state.Writes)]),
+            PendingRemovals = removals,
+        };
+    }
+
+    /// <summary>An element stays unless some sibling has seen it and no longer holds it.</summary>
+    private static Element[] MergeElements(IReadOnlyList<Branch> branches, Lineage lineage, DuplicateAttempts duplicates)
+    {
+        var all = branches.SelectMany(branch => branch.State.Elements).ToList();
+        all.Sort(Element.Order);
+        List<Element> kept = [];
+        for (var i = 0; i < all.Count; i++)
+        {
+            var element = all[i];
+            if (i > 0 && Element.Order(all[i - 1], element) == 0) continue;
+            if (!branches.Any(branch => HasRemoved(branch, element))) kept.Add(element);
+        }
+
+        return [.. kept];
+
+        bool HasRemoved(Branch branch, Element element) =>
+            duplicates.HasSeen(branch.Past, element.Dot, lineage) && !Holds(branch.State.Elements, element, duplicates);
+    }
+
+    private static bool Holds(Element[] elements, Element wanted, DuplicateAttempts duplicates)
+    {
+        var name = wanted.Name.Span;
+        foreach (var element in Element.Leading(elements.AsSpan(Element.FirstFrom(elements, name)), name))
+        {
+            if (duplicates.AreSameUpdate(element.Dot, wanted.Dot)) return true;
+        }
+
+        return false;
+    }
+
+    private static CounterShare[] MergeShares(
+        IReadOnlyList<Branch> branches, Lineage lineage, List<RecentWrite> writes, DuplicateAttempts duplicates)
+    {
+        // One sibling may already have added a pruned actor's share to its successor, so all must.
+        var sharesOf = branches.Select(branch => CounterShare.WithoutPruned(branch.State.Shares, lineage, IsPruned)).ToList();
+        var merged = new SortedDictionary<VersionActor, CounterShare>();
+        foreach (var same in sharesOf.SelectMany(shares => shares).GroupBy(share => share.Actor))
+        {
+            var longest = same.MaxBy(share => (share.Last, share.First))!;
+            if (longest.After(DeletedUpTo(same.Key)) is { } rest) merged[same.Key] = rest.Cancel(same.SelectMany(share => share.Canceled));
+        }
+
+        var applied = writes.Select(write => write.Dot).ToHashSet();
+        foreach (var write in writes.Where(IsSurplus))
+            merged[write.Dot.Actor] = merged[write.Dot.Actor].Cancel([new CanceledAddition(write.Dot.Counter, write.Amount)]);
+        return [.. merged.Values];
+
+        bool IsPruned(VersionActor actor) => branches.Any(branch => lineage.IsPrunedFrom(branch.Past, actor));
+
+        ulong DeletedUpTo(VersionActor actor) => branches
+            .Select((branch, index) => Array.Find(sharesOf[index], share => share.Actor == actor) is { } share
+                ? share.First - 1
+                : branch.Past.CounterOf(actor))
+            .Max();
+
+        bool Counts(Dot dot) => applied.Contains(dot) && merged.TryGetValue(dot.Actor, out var share) && share.CanCancel(dot.Counter);
+
+        bool IsDeleted(Dot dot) => !IsPruned(dot.Actor) && dot.Counter <= DeletedUpTo(dot.Actor);
+
+        // The lowest dot counts, so replicas that know different attempts never cancel all of them.
+        bool IsSurplus(RecentWrite write) =>
+            Counts(write.Dot) && duplicates.CopiesOf(write.Dot).Any(copy => IsDeleted(copy) || (copy < write.Dot && Counts(copy)));
+    }
+}

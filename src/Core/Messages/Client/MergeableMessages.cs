@@ -1,0 +1,154 @@
+using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
+
+namespace AkkaKv.Protocol;
+
+/// <summary>
+/// Changes a counter, set or map whose concurrent changes the cluster merges. The response is <see cref="Updated"/> or a
+/// <see cref="RequestFailure"/>. A get returns the value as JSON.
+/// </summary>
+/// <remarks>
+/// An update of an ordinary key is as available as a put. On a strong key it is linearizable. Retries with the same write ID take effect
+/// once. A removal with a <see cref="ClientRequest.Context"/> removes what its writer saw; one without removes what was acknowledged before
+/// it began. An update cannot have a <see cref="WriteRequest.Condition"/>.
+/// </remarks>
+public abstract record MergeableUpdate : WriteRequest
+{
+    private protected MergeableUpdate()
+    {
+    }
+
+    /// <summary>The key's new time to live, from 1 ms to 36,500 days; null to keep its expiry.</summary>
+    public TimeSpan? TimeToLive { get; init; }
+
+    internal abstract MergeableType Type { get; }
+
+    /// <summary>The members or fields to remove.</summary>
+    internal virtual ImmutableArray<string> Removals => [];
+
+    /// <summary>About the size of the members, names and values in the request.</summary>
+    internal abstract long Bytes { get; }
+}
+
+/// <summary>Adds to a 64-bit counter. Concurrent additions all count, and a missing key counts as 0.</summary>
+public sealed record UpdateCounter : MergeableUpdate
+{
+    /// <summary>Creates a request for a binary key.</summary>
+    [SetsRequiredMembers]
+    public UpdateCounter(ReadOnlyMemory<byte> key, long add)
+    {
+        Key = key;
+        Add = add;
+    }
+
+    /// <summary>Creates a request for a key encoded as UTF-8.</summary>
+    [SetsRequiredMembers]
+    public UpdateCounter(string key, long add)
+        : this(Utf8(key), add)
+    {
+    }
+
+    /// <summary>The amount to add; may be negative.</summary>
+    public long Add { get; init; }
+
+    internal override MergeableType Type => MergeableType.Counter;
+
+    internal override long Bytes => sizeof(long);
+}
+
+/// <summary>Changes a set of strings. An addition beats a removal that has not seen it.</summary>
+public sealed record UpdateSet : MergeableUpdate
+{
+    /// <summary>Creates a request for a binary key.</summary>
+    [SetsRequiredMembers]
+    public UpdateSet(ReadOnlyMemory<byte> key) => Key = key;
+
+    /// <summary>Creates a request for a key encoded as UTF-8.</summary>
+    [SetsRequiredMembers]
+    public UpdateSet(string key)
+        : this(Utf8(key))
+    {
+    }
+
+    /// <summary>The members to add, after the removals.</summary>
+    public ImmutableArray<string> Add { get; init => field = UnicodeText.Checked(value, "member"); } = [];
+
+    /// <summary>The members to remove. Those that the set lacks are ignored.</summary>
+    public ImmutableArray<string> Remove { get; init => field = UnicodeText.Checked(value, "member"); } = [];
+
+    internal override MergeableType Type => MergeableType.Set;
+
+    internal override ImmutableArray<string> Removals => Remove;
+
+    internal override long Bytes => UnicodeText.BytesOf(Add) + UnicodeText.BytesOf(Remove);
+}
+
+/// <summary>Changes a map of JSON values. A put beats a removal that has not seen it, and the later put of a field wins.</summary>
+public sealed record UpdateMap : MergeableUpdate
+{
+    /// <summary>Creates a request for a binary key.</summary>
+    [SetsRequiredMembers]
+    public UpdateMap(ReadOnlyMemory<byte> key) => Key = key;
+
+    /// <summary>Creates a request for a key encoded as UTF-8.</summary>
+    [SetsRequiredMembers]
+    public UpdateMap(string key)
+        : this(Utf8(key))
+    {
+    }
+
+    /// <summary>The fields to set, after the removals. If a name occurs twice, the last one counts.</summary>
+    public ImmutableArray<MapField> Put { get; init => field = value.IsDefault ? [] : value; } = [];
+
+    /// <summary>The names of the fields to remove. Those that the map lacks are ignored.</summary>
+    public ImmutableArray<string> Remove { get; init => field = UnicodeText.Checked(value, "field name"); } = [];
+
+    internal override MergeableType Type => MergeableType.Map;
+
+    internal override ImmutableArray<string> Removals => Remove;
+
+    internal override long Bytes => Put.Sum(put => UnicodeText.BytesOf([put.Name]) + put.Json.Length) + UnicodeText.BytesOf(Remove);
+}
+
+/// <summary>A field of a map.</summary>
+/// <param name="Name">The field's name.</param>
+/// <param name="Json">One JSON value in UTF-8, nested at most 63 levels deep.</param>
+public sealed record MapField(string Name, ReadOnlyMemory<byte> Json)
+{
+    /// <summary>Creates a field from JSON text.</summary>
+    public MapField(string name, string json)
+        : this(name, UnicodeText.ToUtf8(json, "JSON value"))
+    {
+    }
+
+    /// <summary>The field's name.</summary>
+    public string Name { get; init => field = UnicodeText.Checked(value, "field name"); } = UnicodeText.Checked(Name, "field name");
+}
+
+/// <summary>W nodes have synced a <see cref="MergeableUpdate"/>.</summary>
+/// <param name="Value">
+/// The value after the update, as JSON. Unless the key is strong, it may lack updates that other nodes have coordinated.
+/// </param>
+/// <param name="Context">The context of <paramref name="Value"/>.</param>
+/// <param name="ETag">The <c>ETag</c> of <paramref name="Value"/>.</param>
+/// <param name="Version">The version of <paramref name="Value"/>.</param>
+public sealed record Updated(ReadOnlyMemory<byte> Value, ReadOnlyMemory<byte> Context, string ETag, string Version)
+    : WriteDone(Context, ETag, Version)
+{
+    /// <summary>True if another attempt may have been applied too. Its writer must then not be reused (<see cref="WriterPool"/>).</summary>
+    internal bool IsRetried { get; init; }
+}
+
+/// <summary>The content types of the values that <see cref="MergeableUpdate"/> changes.</summary>
+/// <remarks>A put of valid JSON with one of these types replaces the key with that counter, set or map.</remarks>
+public static class MergeableContentTypes
+{
+    /// <summary>A JSON integer.</summary>
+    public const string Counter = "application/vnd.akkakv.counter+json";
+
+    /// <summary>A JSON array of strings, sorted by their UTF-8 bytes.</summary>
+    public const string Set = "application/vnd.akkakv.set+json";
+
+    /// <summary>A JSON object, sorted by the UTF-8 bytes of its names.</summary>
+    public const string Map = "application/vnd.akkakv.map+json";
+}
