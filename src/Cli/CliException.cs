@@ -19,7 +19,7 @@ internal sealed class CliException : Exception
     public static CliException Of(AkkaKvException exception) => new(
         exception.IsTransient ? ExitCode.Unavailable : exception.Failure is BadRequest ? ExitCode.Usage : ExitCode.Failed,
         exception.Failure.Message,
-        exception.IsTransient ? KvClient.NextStepAfter(exception) : null,
+        exception.IsTransient ? ConnectionFaults.NextStepAfter(exception) : null,
         exception.Failure.Error);
 
     /// <summary>One attempt of a write was rejected with the given error, but another may have taken effect.</summary>

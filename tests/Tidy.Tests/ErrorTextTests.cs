@@ -13,6 +13,7 @@ public partial class ErrorTextTests
 
         // Errors of other programs and libraries.
         "src/Cli/Backup/Targets/S3Failure.cs",
+        "src/Cli/Http/ConnectionFault.cs",
         "src/Cli/Import/Records/JsonRecord.cs",
         "src/Cli/Import/Redis/RedisKeyReader.cs",
         "src/Cli/Import/Redis/RedisServer.cs",
@@ -20,8 +21,6 @@ public partial class ErrorTextTests
         "src/Node/Redis/Scripting/Sandbox/LuaMessages.cs",
 
         // The text affects only the wording of the report.
-        "src/Cli/Commands/AdminQuery.cs",
-        "src/Cli/Http/KvClient.cs",
         "src/Node/Settings/Parsing/SettingProblems.cs",
     ];
 

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Net;
 using AkkaKv.Node;
 using Spectre.Console;
 
@@ -58,9 +57,7 @@ internal static class AdminQuery
     public static CliException Refusal(KvResponse response)
     {
         var (error, message) = response.Error;
-        // A failed login or a missing right has nothing to do with tokens.
-        return response.IsNodeError && response.Status is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden
-            && message.Contains("token", StringComparison.Ordinal) && !message.Contains(UserLogin.UserVariable, StringComparison.Ordinal)
+        return response.NeedsToken
             ? new CliException(ExitCode.Failed, message, $"Pass the token with --token or {Access.TokenVariable}.", error)
             : response.ToException();
     }

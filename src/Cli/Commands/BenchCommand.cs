@@ -66,7 +66,7 @@ internal static class BenchCommand
         catch (AkkaKvException exception)
         {
             throw new CliException(
-                ExitCode.Unavailable, exception.Failure.Message, KvClient.NextStepAfter(exception), exception.Failure.Error);
+                ExitCode.Unavailable, exception.Failure.Message, ConnectionFaults.NextStepAfter(exception), exception.Failure.Error);
         }
 
         var measured = run.MeasureAsync(stop);

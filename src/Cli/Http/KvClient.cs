@@ -13,8 +13,6 @@ namespace AkkaKv.Cli;
 /// </summary>
 internal sealed class KvClient : IDisposable
 {
-    private const string TimedOut = "timed out";
-
     /// <summary>How many lost attempts of a long-running request do not count toward its timeout.</summary>
     private const int ExtensionLimit = 2;
 
@@ -82,7 +80,7 @@ internal sealed class KvClient : IDisposable
                 return response;
             firstError ??= attempt.Response;
             mayHaveChanged |= request.IsAdminChange && attempt.Outcome == AttemptOutcome.Unknown;
-            tried.Failed(turn.Server, attempt.Reason);
+            tried.Failed(turn.Server, attempt.Reason, fault: attempt.Fault);
             if (attempt.IsSlowToConnect && limit > ConnectLimit)
                 turns.Enqueue((turn.Server, limit - ConnectLimit));
         }
@@ -134,7 +132,7 @@ internal sealed class KvClient : IDisposable
             mayHaveChanged |= request.IsAdminChange && attempt.Outcome == AttemptOutcome.Unknown;
             isUncertain |= request.WriteId is not null && attempt.Outcome == AttemptOutcome.Unknown;
             _servers.Failed(server);
-            tried.Failed(server, attempt.Reason, attempt.Response?.Error.Message);
+            tried.Failed(server, attempt.Reason, attempt.Response?.Error.Message, attempt.Fault);
             lastError = attempt.Response ?? lastError;
             var pause = _policy.PauseAfter(
                 attempts, _servers.Count, attempt.WasRefused, attempt.Response?.RetryAfter, Random.Shared.NextDouble());
@@ -180,7 +178,7 @@ internal sealed class KvClient : IDisposable
             }
             catch (Exception error) when (error is HttpRequestException or IOException or TimeoutException)
             {
-                tried.Failed(server, error.GetBaseException().Message);
+                tried.Failed(server, error.GetBaseException().Message, fault: ConnectionFaults.Of(error));
             }
         }
 
@@ -236,13 +234,14 @@ internal sealed class KvClient : IDisposable
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return new Attempt(null, TimedOut);
+            return new Attempt(null, "timed out") { Fault = ConnectionFault.TimedOut };
         }
         catch (Exception error) when (error is HttpRequestException or IOException && !cancellationToken.IsCancellationRequested)
         {
             var refused = error.GetBaseException() is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
             return new Attempt(null, refused ? "connection refused" : error.GetBaseException().Message, WasRefused: refused)
             {
+                Fault = ConnectionFaults.Of(error),
                 IsUnsent = (error as HttpRequestException)?.HttpRequestError
                     is HttpRequestError.NameResolutionError or HttpRequestError.ConnectionError or HttpRequestError.SecureConnectionError,
             };
@@ -312,29 +311,12 @@ internal sealed class KvClient : IDisposable
             return new CliException(ExitCode.Unavailable, message, warning + NextStep, error) { IsOutcomeUnknown = isUncertain };
         }
 
-        var advice = (isUncertain ? "The write may have been applied. " : warning) + NextStepAfter(tried.ToString());
+        var advice = (isUncertain ? "The write may have been applied. " : warning) + ConnectionFaults.NextStepAfter(tried.Fault);
         return new CliException(ExitCode.Unavailable, $"No server responded: {tried}.", advice, "NoServer")
         {
             IsOutcomeUnknown = isUncertain,
         };
     }
-
-    /// <summary>The next step after the .NET client, which some commands use, could not reach the cluster.</summary>
-    public static string NextStepAfter(AkkaKvException exception) =>
-        CertificateAdvice(exception.Failure.Message) ?? "Run `akkakv status` to check the cluster.";
-
-    private static string? CertificateAdvice(string failure) => failure.Contains("certificate", StringComparison.Ordinal)
-        ? $"Pass the CA that signed the nodes' certificates with --ca or {Access.AuthoritiesVariable}."
-        : null;
-
-    private static string NextStepAfter(string tried) =>
-        CertificateAdvice(tried) is { } advice ? advice
-        : tried.Contains("ended prematurely", StringComparison.Ordinal)
-            ? "Use the node's HTTP port, not its Akka port. If the port is correct, the node may require HTTPS: --server https://..."
-        : tried.Contains("frame size", StringComparison.Ordinal) ? "The node may be using plain HTTP: --server http://..."
-        : tried.Contains(TimedOut, StringComparison.Ordinal)
-            ? $"Check the node and the network, or add other nodes to --server or {ServerSet.EnvironmentVariable}."
-        : $"Specify a running node with --server or {ServerSet.EnvironmentVariable}, or start a local cluster with `akkakv dev`.";
 
     /// <summary>The result of one attempt: a response, or the reason why there is none.</summary>
     private readonly record struct Attempt(KvResponse? Response, string? Failure = null, bool WasRefused = false)
@@ -342,6 +324,8 @@ internal sealed class KvClient : IDisposable
         public bool IsSlowToConnect { get; init; }
 
         public bool IsUnsent { get; init; }
+
+        public ConnectionFault Fault { get; init; }
 
         public AttemptOutcome Outcome => Response?.Outcome ?? (IsUnsent ? AttemptOutcome.NotApplied : AttemptOutcome.Unknown);
 

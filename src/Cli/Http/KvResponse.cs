@@ -46,6 +46,17 @@ internal sealed record KvResponse
     /// <summary>True if the body is an error from a node, rather than from a proxy or another server.</summary>
     public bool IsNodeError => ReadError() is not null;
 
+    /// <summary>True if the node has rejected the request because its token is missing, wrong or read-only.</summary>
+    public bool NeedsToken => ReadError() switch
+    {
+        { NeedsToken: { } needsToken } => needsToken,
+        // Older releases do not send that field.
+        { Error: nameof(Protocol.Unauthorized) or nameof(Protocol.Forbidden) } error =>
+            error.Message.Contains("token", StringComparison.Ordinal)
+            && !error.Message.Contains(UserLogin.UserVariable, StringComparison.Ordinal),
+        _ => false,
+    };
+
     public bool IsSuccess => (int)Status is >= 200 and < 300;
 
     /// <summary>True if a retry on this or another server might succeed soon. Building an index takes too long to wait for.</summary>

@@ -15,6 +15,9 @@ internal sealed class TriedServers(Action<string>? notify, TimeSpan limit, TimeP
     private string? _lastMessage;
     private Task? _due = notify is null || limit <= NoticeDelay ? null : Task.Delay(NoticeDelay, time);
 
+    /// <summary>The most specific reason why a server has not responded.</summary>
+    public ConnectionFault Fault { get; private set; }
+
     /// <summary>Waits for an attempt on a server.</summary>
     public async Task<T> AwaitAsync<T>(Uri server, Task<T> attempt)
     {
@@ -39,8 +42,11 @@ internal sealed class TriedServers(Action<string>? notify, TimeSpan limit, TimeP
     /// <param name="server">The server.</param>
     /// <param name="reason">An error code, or why there was no response.</param>
     /// <param name="message">The server's explanation of the error, if it responded.</param>
-    public void Failed(Uri server, string reason, string? message = null)
+    /// <param name="fault">Why there was no response.</param>
+    public void Failed(Uri server, string reason, string? message = null, ConnectionFault fault = ConnectionFault.Other)
     {
+        if (fault > Fault)
+            Fault = fault;
         _results[server] = reason;
         _lastMessage = message ?? _lastMessage;
     }

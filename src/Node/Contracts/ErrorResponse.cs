@@ -16,4 +16,7 @@ internal sealed record ErrorResponse
 
     [Description("For ConditionFailed, the index of the first condition that does not hold, from 0.")]
     public int? Condition { get; set; }
+
+    [Description("For Unauthorized and Forbidden, true if the request must be repeated with the admin or viewer token.")]
+    public bool? NeedsToken { get; set; }
 }

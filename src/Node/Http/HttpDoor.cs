@@ -107,6 +107,8 @@ public static class HttpDoor
         json.WriteString("error", NameOf(failure));
         json.WriteString("message", failure.Message);
         if (failure is ConditionFailed failed) json.WriteNumber("condition", failed.Index);
+        if (failure is Unauthorized unauthorized) json.WriteBoolean("needsToken", unauthorized.NeedsToken);
+        if (failure is Forbidden forbidden) json.WriteBoolean("needsToken", forbidden.NeedsToken);
         if (failure is StaleWrite stale) json.WriteString("stamp", stale.Stamp.ToString(CultureInfo.InvariantCulture));
     }
 

@@ -230,6 +230,19 @@ public sealed class AdminCommandTests
         Assert.Equal("akkakv: This takes the admin token.\n        Pass the token with --token or AKKAKV_ADMIN_TOKEN.\n", run.Error.ReplaceLineEndings("\n"));
     }
 
+    [Theory]
+    [InlineData("""{"error":"Forbidden","message":"Access is denied.","needsToken":true}""", true)]
+    [InlineData("""{"error":"Forbidden","message":"The user 'token' lacks the admin right.","needsToken":false}""", false)]
+    public async Task Token_advice_should_follow_the_field_and_not_the_message(string body, bool hasAdvice)
+    {
+        await using var server = await ServerAsync(body, 403);
+
+        var run = await CliRun.Of("ring", "--server", server.Address.ToString());
+
+        Assert.Equal(ExitCode.Failed, run.ExitCode);
+        Assert.Equal(hasAdvice, run.Error.Contains("--token", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task Config_of_a_file_should_show_what_is_set_and_where()
     {

@@ -21,6 +21,29 @@ public sealed class KvClientTests
     }
 
     [Fact]
+    public async Task Https_request_to_a_plain_server_should_suggest_http()
+    {
+        await using var server = await FakeServer.OpenAsync();
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+
+        var error = await Assert.ThrowsAsync<HttpRequestException>(() => http.GetAsync(new Uri($"https://{server.Address.Authority}/")));
+
+        Assert.Equal(ConnectionFault.NotTls, ConnectionFaults.Of(error));
+    }
+
+    [Fact]
+    public void Advice_should_follow_the_most_specific_fault_of_all_servers()
+    {
+        var tried = new TriedServers(notify: null, TimeSpan.FromSeconds(1), TimeProvider.System);
+        var closed = new HttpRequestException("failed", new HttpIOException(HttpRequestError.ResponseEnded));
+
+        tried.Failed(new Uri("http://127.0.0.1:1"), "closed", fault: ConnectionFaults.Of(closed));
+        tried.Failed(new Uri("http://127.0.0.1:2"), "slow", fault: ConnectionFaults.Of(new TimeoutException()));
+
+        Assert.Equal(ConnectionFault.ClosedEarly, tried.Fault);
+    }
+
+    [Fact]
     public async Task Client_should_reuse_the_write_id_and_mark_retries()
     {
         await using var server = await FakeServer.OpenAsync();

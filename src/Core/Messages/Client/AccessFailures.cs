@@ -9,6 +9,9 @@ public sealed record Unauthorized(string Reason) : RequestFailure
 {
     /// <inheritdoc/>
     public override string Message => Reason;
+
+    /// <summary>True if an admin request must be repeated with another token. Only HTTP responses carry it.</summary>
+    internal bool NeedsToken { get; init; }
 }
 
 /// <summary>The user does not have the right that the request needs. Nothing was written.</summary>
@@ -17,6 +20,9 @@ public sealed record Forbidden(string Reason) : RequestFailure
 {
     /// <inheritdoc/>
     public override string Message => Reason;
+
+    /// <summary>True if an admin request must be repeated with another token. Only HTTP responses carry it.</summary>
+    internal bool NeedsToken { get; init; }
 }
 
 /// <summary>

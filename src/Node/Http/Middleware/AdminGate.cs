@@ -46,9 +46,10 @@ internal static class AdminGate
                 : mode != AccessMode.Off ? "Log in as an administrator instead."
                 : "This node has no admin token, so it accepts changes only from its own machine, without a token. "
                     + "For remote access, set akkakv.http.admin-token on the nodes.";
-            return new Forbidden(HttpMethods.IsGet(http.Request.Method) || HttpMethods.IsHead(http.Request.Method)
+            var reason = HttpMethods.IsGet(http.Request.Method) || HttpMethods.IsHead(http.Request.Method)
                 ? $"This request requires more access than the viewer token gives. {nextStep}"
-                : $"This request makes a change, but the viewer token is read-only. {nextStep}");
+                : $"This request makes a change, but the viewer token is read-only. {nextStep}";
+            return new Forbidden(reason) { NeedsToken = hasAdmin };
         }
 
         if (mode != AccessMode.Off)
@@ -61,6 +62,9 @@ internal static class AdminGate
             ? new Unauthorized(
                 $"This request requires the {(hasAdmin ? "admin" : "viewer")} token. "
                 + "Send 'Authorization: Bearer ...', or set AKKAKV_ADMIN_TOKEN for the CLI.")
+            {
+                NeedsToken = true,
+            }
             : new Forbidden(
                 "This node has no admin token, so it accepts this request only from its own machine, and not through a proxy "
                 + "or over HTTP/1.0. For remote access, set akkakv.http.admin-token on the nodes.");

@@ -58,6 +58,7 @@ public sealed class AdminGateTests
             var refused = await http.PostAsync(path, "", viewer);
             Assert.Equal((HttpStatusCode.Forbidden, "Forbidden"), (refused.Status, refused.Error));
             Assert.EndsWith("the viewer token is read-only. Send the admin token.", refused.Message, StringComparison.Ordinal);
+            Assert.True(refused.Json.GetProperty("needsToken").GetBoolean());
         }
 
         Assert.Equal("viewer", (await http.GetAsync("/cluster/status", viewer)).Json.GetProperty("access").GetString());
@@ -75,6 +76,7 @@ public sealed class AdminGateTests
         var refused = await http.PostAsync("/cluster/moves:pause", "", ("Authorization", $"Bearer {ViewerToken}"));
         Assert.Equal(HttpStatusCode.Forbidden, refused.Status);
         Assert.Contains("set akkakv.http.admin-token on the nodes", refused.Message, StringComparison.Ordinal);
+        Assert.False(refused.Json.GetProperty("needsToken").GetBoolean());
     }
 
     [Fact]
