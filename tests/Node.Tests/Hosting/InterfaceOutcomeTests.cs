@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using AkkaKv.Storage;
 using AkkaKv.Testing;
 using Microsoft.Extensions.DependencyInjection;
@@ -66,6 +67,16 @@ public sealed class InterfaceOutcomeTests : IAsyncLifetime, IDisposable
         new(Fault.Overload, ProbeKind.Listing, Ordinary, "Overloaded", Waits),
     ];
 
+    /// <summary>The outcomes at the request limit. A transaction is missing, because its steps are exempt from that limit.</summary>
+    private static readonly Row[] FullNodeTable =
+    [
+        new(Fault.Overload, ProbeKind.Get, Ordinary, "Overloaded", Waits),
+        new(Fault.Overload, ProbeKind.Get, Strong, "Overloaded", Waits),
+        new(Fault.Overload, ProbeKind.Put, Ordinary, "Overloaded", Waits),
+        new(Fault.Overload, ProbeKind.Put, Strong, "Overloaded", Waits),
+        new(Fault.Overload, ProbeKind.Listing, Ordinary, "Overloaded", Waits),
+    ];
+
     /// <summary>Syncs wait while this is reset.</summary>
     private readonly ManualResetEventSlim _disks = new(initialState: true);
     private TestCluster _cluster = null!;
@@ -83,13 +94,15 @@ public sealed class InterfaceOutcomeTests : IAsyncLifetime, IDisposable
 
     public static TheoryData<Fault> Faults => [.. Enum.GetValues<Fault>()];
 
+    public static TheoryData<string> Interfaces => [.. NodeInterfaces.Names];
+
     [Theory]
     [MemberData(nameof(Faults))]
     public async Task Fault_should_have_the_same_outcome_through_every_interface(Fault fault)
     {
         await StartAsync(fault);
         await using var interfaces = new NodeInterfaces(_cluster[0], TimeSpan.FromSeconds(1));
-        await WarmUpAsync(interfaces);
+        await Task.WhenAll(NodeInterfaces.Names.Select(name => WarmUpAsync(interfaces, name)));
         await InjectAsync(fault);
 
         var cells = (
@@ -112,6 +125,20 @@ public sealed class InterfaceOutcomeTests : IAsyncLifetime, IDisposable
         Assert.True(differences.Count == 0, string.Join('\n', differences));
     }
 
+    /// <summary>Each interface has its own node. With a second tenant, fair admission would hold the requests before the limit.</summary>
+    [Theory]
+    [MemberData(nameof(Interfaces))]
+    public async Task Request_limit_should_have_the_same_outcome_through_every_interface(string name)
+    {
+        var hocon = $"{OneNode.Hocon}{Hocon}{RedisCluster.LongTimeouts}akkakv.limits.requests-in-flight = {Admission.MinimumRequests}";
+        _cluster = await TestCluster.StartAsync(1, hocon);
+        await using var interfaces = new NodeInterfaces(_cluster[0], TimeSpan.FromSeconds(1));
+        await WarmUpAsync(interfaces, name);
+
+        foreach (var row in FullNodeTable)
+            Assert.Equal((row.Name, row.OutcomeThrough(name)), (row.Name, await SendToFullNodeAsync(interfaces, row, name)));
+    }
+
     public Task InitializeAsync() => Task.CompletedTask;
 
     public async Task DisposeAsync()
@@ -122,15 +149,15 @@ public sealed class InterfaceOutcomeTests : IAsyncLifetime, IDisposable
 
     public void Dispose() => _disks.Dispose();
 
-    /// <summary>Connects the clients, and enables transactions.</summary>
-    private static Task WarmUpAsync(NodeInterfaces interfaces) => Task.WhenAll(NodeInterfaces.Names.Select(async name =>
+    /// <summary>Connects a client, enables transactions, and waits for the key index.</summary>
+    private static async Task WarmUpAsync(NodeInterfaces interfaces, string name)
     {
         foreach (var kind in Enum.GetValues<ProbeKind>())
         {
             var probe = new Probe(kind, Strong, $"warm-up/{name}", "v");
             await Eventually.HoldsAsync(async () => await interfaces.SendAsync(name, probe) == Ok, $"a {kind} through {name} succeeds");
         }
-    }));
+    }
 
     private static async Task<string> SendAsync(NodeInterfaces interfaces, Row row, string name)
     {
@@ -141,6 +168,37 @@ public sealed class InterfaceOutcomeTests : IAsyncLifetime, IDisposable
             var hasTimedOut = outcome is "Timeout" or "UNCERTAIN" or "TRYAGAIN";
             if (!hasTimedOut || outcome == row.OutcomeThrough(name) || repeats == Repeats) return outcome;
         }
+    }
+
+    /// <summary>Holds all permits until the limit has rejected the request, and until the request ends unless it should wait.</summary>
+    private async Task<string> SendToFullNodeAsync(NodeInterfaces interfaces, Row row, string name)
+    {
+        var node = _cluster[0].Running.Parts;
+        var rejected = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var listener = new MeterListener();
+        listener.SetMeasurementEventCallback<long>((_, _, tags, _) =>
+        {
+            if (tags is [{ Value: "requests" }]) rejected.TrySetResult();
+        });
+        listener.EnableMeasurementEvents(node.Context.Meters.Overloads);
+
+        Task<string> outcome;
+        bool isWaiting;
+        for (var count = 0; count < Admission.MinimumRequests; count++) node.Traffic.Admission.TryEnter(isExempt: true);
+        try
+        {
+            outcome = SendAsync(interfaces, row, name);
+            await Eventually.HoldsAsync(() => rejected.Task.IsCompleted, $"the request limit rejects the {row.Name}");
+            if (row.OutcomeThrough(name) != Waits) await outcome;
+            isWaiting = !outcome.IsCompleted;
+        }
+        finally
+        {
+            node.Traffic.Admission.Leave(Admission.MinimumRequests);
+        }
+
+        var result = await outcome;
+        return isWaiting && result == Ok ? Waits : result;
     }
 
     private async Task StartAsync(Fault fault)
