@@ -26,7 +26,10 @@ internal sealed class RequestPipeline(RequestSettings settings, IRequestHost hos
     public RequestRouter<TClient> CreateRouter<TClient>(IRequestRouterPort<TClient> port, Func<bool> isWarm) =>
         new(new RequestRouterEnvironment(settings, host, isWarm), port) { Ring = host.Peers.Ring };
 
-    public CoordinatorQueue CreateCoordinator(ICoordinatorPort port) => new(settings, host, port) { Ring = host.Peers.Ring };
+    /// <param name="port">Delivers the coordinator's messages.</param>
+    /// <param name="requestOf">Returns the request of a ticket whose response the port has not received; otherwise null.</param>
+    public CoordinatorQueue CreateCoordinator(ICoordinatorPort port, Func<ulong, IProtocolMessage?> requestOf) =>
+        new(settings, host, port, requestOf) { Ring = host.Peers.Ring };
 
     /// <summary>The relays of the coordinator's writes.</summary>
     /// <param name="send">Queues a request on the lane to a member.</param>

@@ -50,7 +50,7 @@ internal sealed record RequestSettings
 
     /// <summary>How long a peer may leave a coordinator's request unanswered before the router probes it.</summary>
     /// <remarks>With several data centers, no write is hedged early, and a short limit would only add probes of distant peers.</remarks>
-    public long QuietAfterMilliseconds(int dataCenters) => FailoverAfterMilliseconds / (dataCenters > 1 ? 5 : 20);
+    public long QuietAfterMilliseconds(Ring? ring) => FailoverAfterMilliseconds / (ring?.DataCenters.Length > 1 ? 5 : 20);
 
     /// <summary>The settings of one of a node's loops, which share its memory equally.</summary>
     public static RequestSettings Of(NodeSettings settings, MemoryBudget memory, int loops) => new()

@@ -9,6 +9,7 @@ public sealed class CoordinatorQueueTests : ICoordinatorPort
     private const int RowBytes = 256 * 1024;
 
     private readonly ScriptedCluster _cluster = new();
+    private readonly Dictionary<ulong, IProtocolMessage> _requests = [];
     private readonly List<ClientReply> _replies = [];
     private readonly Coordinator _coordinator;
     private readonly CoordinatorQueue _queue;
@@ -18,7 +19,7 @@ public sealed class CoordinatorQueueTests : ICoordinatorPort
     {
         var time = new NodeClock(new EventQueue());
         var host = new ScriptedHost(_cluster["A"].Id, time) { Ring = _cluster.Simulation.Ring, RowBytes = RowBytes };
-        _queue = host.Pipeline.CreateCoordinator(this);
+        _queue = host.Pipeline.CreateCoordinator(this, ticket => _requests[ticket]);
         _coordinator = _queue.Coordinator;
     }
 
@@ -46,7 +47,7 @@ public sealed class CoordinatorQueueTests : ICoordinatorPort
     {
         const int First = (int)(LargeReadWindow.KeyBytes / RowBytes);
         var get = new Get("cart");
-        for (var ticket = 1UL; ticket <= 400; ticket++) _queue.Add(ticket, get, _coordinator.Now + 5_000);
+        for (var reader = 0; reader < 400; reader++) Add(get);
         _queue.Advance();
         Assert.Equal(First, _coordinator.Count);
 
@@ -72,7 +73,13 @@ public sealed class CoordinatorQueueTests : ICoordinatorPort
 
     private void Put(string key, ReadOnlyMemory<byte> context)
     {
-        _queue.Add(++_lastTicket, new Put(key, "value") { Context = context, WriteId = _cluster.NextId() }, _coordinator.Now + 5_000);
+        Add(new Put(key, "value") { Context = context, WriteId = _cluster.NextId() });
         _queue.Advance();
+    }
+
+    private void Add(IProtocolMessage request)
+    {
+        _requests.Add(++_lastTicket, request);
+        _queue.Add(_lastTicket, request, _coordinator.Now + 5_000);
     }
 }

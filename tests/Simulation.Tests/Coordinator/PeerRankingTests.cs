@@ -70,7 +70,7 @@ public sealed class PeerRankingTests : ICoordinatorPort
     {
         Start("get");
         RunOncePerSecond("get", times: 10);
-        _host.Ranking.SetSilent(C, isSilent: true);
+        _host.Ranking.SetVerdict(C, Responsiveness.Silent);
         ReplicaId[] order = [C, B, A];
 
         _host.Ranking.Order(_host.Ring!, order);
@@ -85,12 +85,31 @@ public sealed class PeerRankingTests : ICoordinatorPort
         var former = new ReplicaId(99);
         _host.Ranking.RecordLatency(A, 1);
         for (var read = 0; read < 9; read++) _host.Ranking.RecordLatency(former, SlowMilliseconds);
-        Assert.True(_host.Ranking.IsSlow(former));
+        Assert.Equal([(former, SlowMilliseconds)], _host.Ranking.Slow);
 
         _host.Ranking.Retain(_host.Ring!);
 
-        Assert.False(_host.Ranking.IsSlow(former));
         Assert.Empty(_host.Ranking.Slow);
+        Assert.Empty(_host.Ranking.Slow);
+    }
+
+    [Fact]
+    public void Replica_that_was_always_fast_should_become_slow_and_recover()
+    {
+        Start("get");
+        Record(A, 0);
+        Record(C, 0);
+
+        Record(C, SlowMilliseconds);
+        Assert.Equal([(C, SlowMilliseconds)], _host.Ranking.Slow);
+
+        Record(C, 0);
+        Assert.Empty(_host.Ranking.Slow);
+
+        void Record(ReplicaId replica, long milliseconds)
+        {
+            for (var read = 0; read < 20; read++) _host.Ranking.RecordLatency(replica, milliseconds);
+        }
     }
 
     void ICoordinatorPort.Send(ReplicaId replica, ulong number, ReplicaRequest request, long deadline, long ringEpoch)

@@ -36,7 +36,7 @@ public sealed class SiblingPacerTests
         Assert.Equal(0, Hold(Write with { Key = "other"u8.ToArray() }, count: 1, mayAddSibling: true));
         Assert.Empty(TakeUntil(Start, TurnMilliseconds));
 
-        _pacer.OnResponse(ticket: 1, Write, new Written(default, "", ""), Start);
+        _pacer.OnAnswered(ticket: 1);
 
         Assert.Equal([SiblingPacer.ManySiblings + 1UL], TakeUntil(Start, TurnMilliseconds));
     }
@@ -53,7 +53,7 @@ public sealed class SiblingPacerTests
         var version = new VersionedValue(new byte[valueBytes], "", IsDeleted: false, "v");
         var found = new Found([.. Enumerable.Repeat(version, siblings)], default, "e", "v", IsSloppy: false);
 
-        Assert.Equal(isMarked, _pacer.OnResponse(ticket: 0, Read, found, Start + milliseconds).IsPaced);
+        Assert.Equal(isMarked, _pacer.OnResponse(Read, found, Start + milliseconds).IsPaced);
     }
 
     [Fact]
@@ -61,7 +61,7 @@ public sealed class SiblingPacerTests
     {
         int[] siblings = [2, SiblingPacer.ManySiblings, 2, 0];
 
-        var replies = siblings.Select(count => _pacer.OnResponse(ticket: 0, Write, new Written(default, "", "") { Siblings = count }, Start));
+        var replies = siblings.Select(count => _pacer.OnResponse(Write, new Written(default, "", "") { Siblings = count }, Start));
 
         Assert.Equal([false, true, true, false], replies.Select(reply => reply.IsPaced));
     }
@@ -69,7 +69,7 @@ public sealed class SiblingPacerTests
     [Fact]
     public void Key_at_its_sibling_limit_should_be_paced()
     {
-        _pacer.OnResponse(ticket: 0, Write, new TooManySiblings(100), Start);
+        _pacer.OnResponse(Write, new TooManySiblings(100), Start);
 
         Assert.Equal(9, Hold(Read, count: 10));
     }
@@ -179,7 +179,7 @@ public sealed class SiblingPacerTests
     }
 
     private void ReportSiblings(int siblings, long now) =>
-        _pacer.OnResponse(ticket: 0, Write, new Written(default, "", "") { Siblings = siblings }, now);
+        _pacer.OnResponse(Write, new Written(default, "", "") { Siblings = siblings }, now);
 
     /// <summary>Returns the number of requests that must wait.</summary>
     private int Hold(ClientRequest request, int count, bool mayAddSibling = false) => Enumerable.Range(0, count).Count(_ =>

@@ -35,7 +35,7 @@ public sealed class GrayDiskScenarios
         }
 
         // A node that never had to read from the slow replica need not know that it is slow.
-        Assert.True(_cluster[gray].Coordinator.Ranking.IsSlow(_cluster[gray].Id), $"{gray} does not know of its own disk");
+        Assert.True(FindsSlow(gray, gray), $"{gray} does not know of its own disk");
     }
 
     [Fact]
@@ -43,10 +43,10 @@ public sealed class GrayDiskScenarios
     {
         _cluster["B"].Disk.ReadMicroseconds = 100 * SoundMicroseconds;
         P99("A");
-        Assert.True(_cluster["A"].Coordinator.Ranking.IsSlow(_cluster["B"].Id));
+        Assert.True(FindsSlow("A", "B"));
         _cluster["B"].Disk.ReadMicroseconds = SoundMicroseconds;
 
-        for (var read = 0; _cluster["A"].Coordinator.Ranking.IsSlow(_cluster["B"].Id); read++)
+        for (var read = 0; FindsSlow("A", "B"); read++)
         {
             Assert.True(read < 10_000, "B is taken for slow for ever");
             _cluster.Send<Found>("A", ScriptedCluster.Get(_key));
@@ -77,4 +77,7 @@ public sealed class GrayDiskScenarios
         took.Sort();
         return took[Reads * 99 / 100];
     }
+
+    private bool FindsSlow(string observer, string node) =>
+        _cluster[observer].Coordinator.Ranking.HealthOf(_cluster[node].Id).HasFlag(ReplicaHealth.Slow);
 }

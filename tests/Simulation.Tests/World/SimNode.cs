@@ -154,7 +154,7 @@ internal sealed class SimNode : ICoordinatorPort
         Lag.Use(Ring);
         Host = new SimRequestHost(this);
         Pipeline = new RequestPipeline(SimRequestHost.Settings with { HasSloppyReads = Simulation.HasSloppyReads }, Host);
-        Queue = Pipeline.CreateCoordinator(this);
+        Queue = Pipeline.CreateCoordinator(this, ticket => _tickets.GetValueOrDefault(ticket).Request);
         if (Simulation.Bug == PlantedBug.PolicyForgotten && Id.Value == 1) Queue.Ring = Simulation.RingWithoutPolicies;
         Router = SimRouterPort.RouterOf(this);
         _writeRelays = new SimRelays(this, Pipeline.CreateRelays);

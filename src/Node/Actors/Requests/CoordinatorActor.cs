@@ -61,7 +61,7 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
         _relays = _replicas.UseRelays(pipeline.CreateRelays);
         _load = traffic.Load.NewPart();
         _replicaTimer = new ReplicaTimer(node.Meters.ReplicaDuration, node.Time);
-        _queue = pipeline.CreateCoordinator(this);
+        _queue = pipeline.CreateCoordinator(this, ticket => _clients.GetValueOrDefault(ticket).Request);
         _coordinator = _queue.Coordinator;
     }
 

@@ -18,15 +18,14 @@ internal enum ReadSender
 /// <code>
 /// Observation        Effect      Ends
 /// RecordLatency      Slow        when background probes show that the median has recovered
-/// SetSilent          Silent      when the SilenceDetector says so
-/// SetStalled         Doubtful    when the SilenceDetector says so
+/// SetVerdict         Silent      when the SilenceDetector says so; a stalled peer is only doubtful
 /// OnOvertaken        Doubtful    with the response, or after a second
 /// OnLagged           Doubtful    after five seconds
 /// OnRefusedWork      Doubtful    after five seconds
 /// </code>
 /// <para>The failure detector, pending hints and restarts are further inputs, which all loops share (<see cref="IPeerView"/>).</para>
 /// <para>The ranking affects only latency: every caller falls back to any replica that it can reach. Thread-safe, because diagnostics and
-/// background work also read it. While no peer is in doubt, queries take no lock.</para>
+/// background work also read it. While no peer is in doubt, queries take no lock. Neither do the latencies of fast replicas.</para>
 /// </remarks>
 internal sealed class PeerRanking(IPeerView peers, TimeProvider time)
 {
@@ -95,11 +94,6 @@ internal sealed class PeerRanking(IPeerView peers, TimeProvider time)
 
     public bool IsSilent(ReplicaId replica) => (ObservedHealthOf(replica) & ReplicaHealth.Silent) != 0;
 
-    public bool IsSlow(ReplicaId replica) => (ObservedHealthOf(replica) & ReplicaHealth.Slow) != 0;
-
-    /// <inheritdoc cref="IPeerView.HoldsHintsFor"/>
-    public bool LacksWrites(ReplicaId replica) => peers.HoldsHintsFor(replica);
-
     /// <inheritdoc cref="RestartedPeers.Avoids"/>
     public bool IsStarting(ReplicaId peer, Token token, bool isRead) => peers.Restarted.Avoids(peer, token, isRead);
 
@@ -124,7 +118,7 @@ internal sealed class PeerRanking(IPeerView peers, TimeProvider time)
         lock (_gate)
         {
             if (!_doubts.TryGetValue(peer, out var doubts)) return now;
-            return doubts.IsSilent ? long.MaxValue : Math.Max(now, doubts.LaggingUntil);
+            return doubts.Verdict == Responsiveness.Silent ? long.MaxValue : Math.Max(now, doubts.LaggingUntil);
         }
     }
 
@@ -137,6 +131,7 @@ internal sealed class PeerRanking(IPeerView peers, TimeProvider time)
     /// <summary>Records how long a replica took to read one key, or the age of such a read that is still pending.</summary>
     public void RecordLatency(ReplicaId replica, long milliseconds)
     {
+        if (_speeds.IsRedundant(replica, milliseconds)) return;
         lock (_gate) AddSample(replica, milliseconds);
     }
 
@@ -175,15 +170,9 @@ internal sealed class PeerRanking(IPeerView peers, TimeProvider time)
     }
 
     /// <summary>Records a verdict of the loop's <see cref="SilenceDetector{TNode}"/>.</summary>
-    public void SetSilent(ReplicaId peer, bool isSilent)
+    public void SetVerdict(ReplicaId peer, Responsiveness verdict)
     {
-        lock (_gate) DoubtsOf(peer).IsSilent = isSilent;
-    }
-
-    /// <inheritdoc cref="SetSilent"/>
-    public void SetStalled(ReplicaId peer, bool isStalled)
-    {
-        lock (_gate) DoubtsOf(peer).IsStalled = isStalled;
+        lock (_gate) DoubtsOf(peer).Verdict = verdict;
     }
 
     /// <summary>Discards the verdicts of a detector that has stopped.</summary>
@@ -191,7 +180,7 @@ internal sealed class PeerRanking(IPeerView peers, TimeProvider time)
     {
         lock (_gate)
         {
-            foreach (var doubts in _doubts.Values) doubts.IsSilent = doubts.IsStalled = false;
+            foreach (var doubts in _doubts.Values) doubts.Verdict = Responsiveness.Responsive;
         }
     }
 
@@ -265,9 +254,7 @@ internal sealed class PeerRanking(IPeerView peers, TimeProvider time)
     {
         public bool IsSlow { get; set; }
 
-        public bool IsSilent { get; set; }
-
-        public bool IsStalled { get; set; }
+        public Responsiveness Verdict { get; set; }
 
         public OvertakenRead? Overtaken { get; set; }
 
@@ -280,9 +267,10 @@ internal sealed class PeerRanking(IPeerView peers, TimeProvider time)
         public ReplicaHealth HealthAt(long now)
         {
             var health = ReplicaHealth.Responsive;
-            if (IsStalled || OwesResponseAt(now) || now < LaggingUntil || now < RefusingUntil) health |= ReplicaHealth.Doubtful;
+            var isStalled = Verdict == Responsiveness.Stalled;
+            if (isStalled || OwesResponseAt(now) || now < LaggingUntil || now < RefusingUntil) health |= ReplicaHealth.Doubtful;
             if (IsSlow) health |= ReplicaHealth.Slow;
-            if (IsSilent) health |= ReplicaHealth.Silent;
+            if (Verdict == Responsiveness.Silent) health |= ReplicaHealth.Silent;
             return health;
         }
     }

@@ -8,7 +8,8 @@ namespace AkkaKv.Node;
 /// </summary>
 /// <remarks>
 /// A replica is slow if its median latency is <see cref="Factor"/> times that of the fastest replica. The fastest median counts as at least
-/// one millisecond, so that noise marks no replica as slow. Background probes (<see cref="IsProbeDue"/>) detect recovery. Not thread-safe.
+/// one millisecond, so that noise marks no replica as slow. Background probes (<see cref="IsProbeDue"/>) detect recovery. Only
+/// <see cref="IsRedundant"/> is thread-safe.
 /// </remarks>
 internal sealed class ReplicaSpeeds
 {
@@ -22,18 +23,28 @@ internal sealed class ReplicaSpeeds
 
     private const int Kept = 9;
 
-    private readonly Dictionary<ReplicaId, Recent> _replicas = [];
+    /// <summary>Replaced instead of changed, so that <see cref="IsRedundant"/> needs no lock.</summary>
+    private volatile Dictionary<ReplicaId, Recent> _replicas = [];
     private long _fastest = 1;
 
     /// <summary>The slow replicas and their median latencies.</summary>
     public IEnumerable<(ReplicaId Replica, long Milliseconds)> Slow =>
         _replicas.Where(replica => replica.Value.IsSlow).Select(replica => (replica.Key, replica.Value.Median));
 
+    /// <summary>True if recording a latency would change nothing, because it and all kept ones are at most one millisecond.</summary>
+    public bool IsRedundant(ReplicaId replica, long milliseconds) =>
+        milliseconds <= 1 && _replicas.TryGetValue(replica, out var recent) && recent.AreAllFast;
+
     /// <summary>Records the latency of a read, or the age of one that is still pending.</summary>
     /// <returns>True if the replica has become slow or has recovered.</returns>
     public bool RecordLatency(ReplicaId replica, long milliseconds)
     {
-        if (!_replicas.TryGetValue(replica, out var recent)) _replicas.Add(replica, recent = new Recent());
+        if (!_replicas.TryGetValue(replica, out var recent))
+        {
+            recent = new Recent();
+            _replicas = new Dictionary<ReplicaId, Recent>(_replicas) { [replica] = recent };
+        }
+
         if (recent.Add(Math.Max(1, milliseconds))) FindFastest();
         var isSlow = recent.Count >= Kept / 2 && recent.Median >= Factor * _fastest;
         if (isSlow == recent.IsSlow) return false;
@@ -52,13 +63,7 @@ internal sealed class ReplicaSpeeds
     }
 
     /// <summary>Forgets all other replicas. The next median that changes sets the standard again.</summary>
-    public void Retain(Func<ReplicaId, bool> isMember)
-    {
-        foreach (var replica in _replicas.Keys)
-        {
-            if (!isMember(replica)) _replicas.Remove(replica);
-        }
-    }
+    public void Retain(Func<ReplicaId, bool> isMember) => _replicas = _replicas.Where(replica => isMember(replica.Key)).ToDictionary();
 
     private void FindFastest()
     {
@@ -69,6 +74,11 @@ internal sealed class ReplicaSpeeds
     private sealed class Recent
     {
         private readonly long[] _latest = new long[Kept];
+
+        /// <summary>How many of the latest samples in a row are one millisecond, up to <see cref="Kept"/>.</summary>
+        private volatile int _fastCount;
+
+        public bool AreAllFast => _fastCount == Kept;
 
         public int Count { get; private set; }
 
@@ -81,6 +91,7 @@ internal sealed class ReplicaSpeeds
         /// <summary>Returns true if the median has changed.</summary>
         public bool Add(long milliseconds)
         {
+            _fastCount = milliseconds == 1 ? Math.Min(_fastCount + 1, Kept) : 0;
             ref var oldest = ref _latest[Count++ % Kept];
             if (Count == 2 * Kept) Count = Kept;
 

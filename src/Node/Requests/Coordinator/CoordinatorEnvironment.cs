@@ -30,7 +30,7 @@ internal sealed class CoordinatorEnvironment(RequestSettings settings, IRequestH
 
     public long HedgeFloorMilliseconds => settings.HedgeFloorMilliseconds;
 
-    public long QuietAfterMilliseconds(Ring? ring) => settings.QuietAfterMilliseconds(ring?.DataCenters.Length ?? 1);
+    public long QuietAfterMilliseconds(Ring? ring) => settings.QuietAfterMilliseconds(ring);
 
     public long HintAfterMilliseconds => settings.HintAfterMilliseconds;
 

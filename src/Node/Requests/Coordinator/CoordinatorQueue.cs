@@ -15,17 +15,16 @@ internal sealed class CoordinatorQueue : ICoordinatorPort
     private readonly Admission _admission;
     private readonly SiblingPacer _pacer;
     private readonly LargeReadWindow _largeReads;
-
-    /// <summary>The requests that have no response yet, by ticket. Admission control bounds them.</summary>
-    private readonly Dictionary<ulong, IProtocolMessage> _requests = [];
+    private readonly Func<ulong, IProtocolMessage?> _requestOf;
 
     /// <summary>The ticket of the large read that is starting; otherwise null.</summary>
     private ulong? _startingRead;
 
-    public CoordinatorQueue(RequestSettings settings, IRequestHost host, ICoordinatorPort port)
+    public CoordinatorQueue(RequestSettings settings, IRequestHost host, ICoordinatorPort port, Func<ulong, IProtocolMessage?> requestOf)
     {
         _host = host;
         _port = port;
+        _requestOf = requestOf;
         _admission = host.Admission;
         _coordinator = new Coordinator(new CoordinatorEnvironment(settings, host), this);
         _pacer = new SiblingPacer(EstimateBytes, new SpareRate(() => host.BusyTime), settings.RequestLimit);
@@ -51,7 +50,6 @@ internal sealed class CoordinatorQueue : ICoordinatorPort
     /// <inheritdoc cref="Coordinator.Start"/>
     public void Add(ulong ticket, IProtocolMessage request, long deadline)
     {
-        _requests.Add(ticket, request);
         var mayAddSibling = request is WriteRequest write && _coordinator.Ring is { } ring && MayAddSibling(write, ring);
         if ((mayAddSibling || _pacer.HasKeys) && request is ClientRequest single)
         {
@@ -102,7 +100,9 @@ internal sealed class CoordinatorQueue : ICoordinatorPort
     public void Reply(ulong ticket, ClientReply reply)
     {
         _largeReads.OnAnswered(ticket);
-        if (_requests.Remove(ticket, out var request)) reply = _pacer.OnResponse(ticket, request, reply, _coordinator.Now);
+        _pacer.OnAnswered(ticket);
+        if (SiblingPacer.ShowsSiblings(reply) && _requestOf(ticket) is ClientRequest request)
+            reply = _pacer.OnResponse(request, reply, _coordinator.Now);
         _port.Reply(ticket, reply);
     }
 

@@ -60,12 +60,16 @@ internal sealed class SiblingPacer(Func<RowId, int?> sizeOf, SpareRate rate, int
 
     public bool IsPaced(RowId row, long now) => _keys.TryGetValue(row, out var key) && now < key.PacedUntil;
 
+    public static bool ShowsSiblings(ClientReply reply) =>
+        reply is WriteDone { Siblings: > 1 } or Found { Versions.Length: > 1 } or TooManySiblings;
+
+    /// <summary>Call it for every response.</summary>
+    public void OnAnswered(ulong ticket) => _running.End(ticket);
+
     /// <summary>Begins or continues to pace a key if a response shows siblings. Returns the response, marked if the key is paced.</summary>
-    public ClientReply OnResponse(ulong ticket, IProtocolMessage request, ClientReply reply, long now)
+    public ClientReply OnResponse(ClientRequest answered, ClientReply reply, long now)
     {
-        _running.End(ticket);
-        var showsSiblings = reply is WriteDone { Siblings: > 1 } or Found { Versions.Length: > 1 } or TooManySiblings;
-        if (!showsSiblings || request is not ClientRequest answered) return reply;
+        if (!ShowsSiblings(reply)) return reply;
         var beginsPacing = PacedKeys.BeginsPacing(reply);
         if (Find(RowId.Of(answered.Key), isAdded: beginsPacing) is not { } key) return reply;
         if (beginsPacing || reply is WriteDone) key.PacedUntil = now + LingerMilliseconds;

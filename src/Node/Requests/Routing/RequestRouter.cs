@@ -469,8 +469,7 @@ internal sealed class RequestRouter<TClient>
 
     private void OnResponsivenessChanged(ReplicaId peer, Responsiveness verdict)
     {
-        _environment.Ranking.SetSilent(peer, verdict == Responsiveness.Silent);
-        _environment.Ranking.SetStalled(peer, verdict == Responsiveness.Stalled);
+        _environment.Ranking.SetVerdict(peer, verdict);
         if (verdict != Responsiveness.Silent) return;
         foreach (var routed in _inFlight.Values.Where(routed => routed.Target == peer).ToList())
         {

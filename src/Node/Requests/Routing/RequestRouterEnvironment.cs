@@ -35,14 +35,14 @@ internal sealed class RequestRouterEnvironment(RequestSettings settings, IReques
 
     public Func<ReplicaId, bool> IsReadable { get; } = host.Peers.IsReadable;
 
-    public Func<ReplicaId, bool> LacksWrites { get; } = host.Ranking.LacksWrites;
+    public Func<ReplicaId, bool> LacksWrites { get; } = host.Peers.HoldsHintsFor;
 
     public Func<NodeFeature, bool> AllNodesSupport { get; } = host.Peers.AllSupport;
 
     /// <summary>Whether the node has served <see cref="SilenceDetector{TNode}.WarmUpRequests"/>.</summary>
     public bool IsWarm() => isWarm();
 
-    public long QuietAfterMilliseconds(Ring? ring) => settings.QuietAfterMilliseconds(ring?.DataCenters.Length ?? 1);
+    public long QuietAfterMilliseconds(Ring? ring) => settings.QuietAfterMilliseconds(ring);
 
     public DownMembers Down() => host.Peers.Down;
 
