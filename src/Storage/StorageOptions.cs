@@ -188,7 +188,7 @@ public sealed record StorageOptions
     /// <summary>The log format to write: the older, more widely readable version unless notes are possible.</summary>
     internal uint LogVersion => NoteKeeper is null ? LogFormat.Version : LogFormat.NotedVersion;
 
-    /// <summary>Whether a flush or compaction uses direct I/O where possible. Set by <see cref="PageCachePolicy"/>.</summary>
+    /// <summary>Whether a compaction uses direct I/O where possible. Set by <see cref="PageCachePolicy"/>.</summary>
     internal bool BypassesPageCache { get; init; }
 
     internal bool HasHashedKeys => Sharding is not null;

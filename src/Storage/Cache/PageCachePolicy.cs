@@ -1,6 +1,6 @@
 namespace AkkaKv.Storage;
 
-/// <summary>Decides whether flushes and compactions bypass the OS page cache. Thread-safe.</summary>
+/// <summary>Decides whether compactions bypass the OS page cache. Thread-safe.</summary>
 /// <remarks>
 /// <para>Writing a table through the page cache takes several times the CPU time of direct I/O. That pays only if its blocks are read
 /// before they are evicted or compacted. The cache is therefore bypassed only while both of these hold:</para>
@@ -9,6 +9,7 @@ namespace AkkaKv.Storage;
 /// <item>The store commits far more than it reads from its tables, measured since the flush before the last.</item>
 /// </list>
 /// <para>Reads that hit the page cache count too, so bypassing it does not change the measurement.</para>
+/// <para>Flushes always use the page cache, because a compaction soon reads their tables and frees the pages.</para>
 /// </remarks>
 /// <param name="options">The store's options.</param>
 /// <param name="cache">Provides the size of the tables and the number of block reads.</param>
@@ -28,19 +29,17 @@ internal sealed class PageCachePolicy(StorageOptions options, TableCache cache, 
     private Totals _atWindowStart;
     private Totals _atLastFlush;
 
-    /// <summary>Starts a flush, and returns the options for its table.</summary>
-    public StorageOptions ForFlush()
+    /// <summary>Moves the measured window. Call it when a flush starts.</summary>
+    public void OnFlush()
     {
         lock (_gate)
         {
             _atWindowStart = _atLastFlush;
             _atLastFlush = ReadTotals();
         }
-
-        return Apply(options);
     }
 
-    /// <summary>The options for reading and writing tables now.</summary>
+    /// <summary>The options for a compaction that starts now.</summary>
     public StorageOptions Apply(StorageOptions tableOptions) =>
         tableOptions with { BypassesPageCache = options.HasHashedKeys && ExceedsMemory() && IsMostlyWritten() };
 

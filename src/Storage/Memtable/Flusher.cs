@@ -188,9 +188,9 @@ internal sealed class Flusher(
     {
         var (number, drops) = versions.NextTable();
         var pacer = new WorkPacer(BytesPerCommittedByte, () => versions.CommittedBytes, TimeProvider.System);
-        var tableOptions = pageCache.ForFlush();
+        pageCache.OnFlush();
         var info = WriteTable(
-            directory.Files, directory.Location, number, memtable, drops, tableOptions, progress: bytes => pacer.Rest(bytes, IsUrgent));
+            directory.Files, directory.Location, number, memtable, drops, options, progress: bytes => pacer.Rest(bytes, IsUrgent));
         Debug.Assert(info is null || info.LargestSequence <= memtable.LastSequence);
         directory.SyncNames();
         var table = info is null ? null : directory.OpenTable(info);

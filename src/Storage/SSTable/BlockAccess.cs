@@ -9,6 +9,6 @@ internal enum BlockAccess
     /// <summary>For compactions: bypasses the block cache, adds nothing to the page cache, and reads ahead from the start.</summary>
     Once,
 
-    /// <summary>Like <see cref="Once"/>, but with direct I/O where possible, which is cheaper unless the blocks are cached.</summary>
+    /// <summary>Like <see cref="Once"/>, but with direct I/O where possible, unless the table is in the page cache.</summary>
     Direct,
 }

@@ -30,6 +30,9 @@ internal sealed class BlockReader(Table table, RangeDrops? drops, BlockAccess ac
     private int _firstBuffered;
     private long _blocksSinceSeek;
 
+    /// <summary>Null until the first read.</summary>
+    private bool? _usesDirectIO;
+
     /// <summary>The number of blocks in the table. Valid after the first seek.</summary>
     public int Count { get; private set; }
 
@@ -106,7 +109,8 @@ internal sealed class BlockReader(Table table, RangeDrops? drops, BlockAccess ac
         _firstBuffered = Math.Min(block, furthest);
         using (var file = table.Parts.UseFile())
         {
-            if (access == BlockAccess.Direct)
+            _usesDirectIO ??= access == BlockAccess.Direct && !IsInPageCache(file.File, index);
+            if (_usesDirectIO.Value)
                 _buffer.FillAligned(file.File, index[_firstBuffered].Offset, bytes);
             else
                 _buffer.Fill(file.File, index[_firstBuffered].Offset, bytes, isReadOnce: !KeepsBlocks);
@@ -115,6 +119,10 @@ internal sealed class BlockReader(Table table, RangeDrops? drops, BlockAccess ac
         for (var next = _firstBuffered; next <= Math.Max(block, furthest); next++)
             _buffered.Add(index[next]);
     }
+
+    /// <summary>Samples the middle of the data. A table that was written through the page cache is usually cached as a whole.</summary>
+    private static bool IsInPageCache(IReadableFile file, TableIndex index) =>
+        file.TryReadCached(index[index.Count / 2].Offset, stackalloc byte[1]);
 
     private long ReadLimitFor(int blockBytes) => access switch
     {

@@ -30,7 +30,6 @@ public sealed class PageCachePolicyTests
         var policy = NewPolicy(_options, tableBytes);
 
         Assert.Equal(bypasses, FillAndFlush(policy, reads));
-        Assert.Equal(bypasses, policy.Apply(_options).BypassesPageCache);
     }
 
     [Theory]
@@ -91,7 +90,8 @@ public sealed class PageCachePolicyTests
         _committedRows += rows;
         _committedBytes += MemtableBytes;
         Read(reads);
-        return policy.ForFlush().BypassesPageCache;
+        policy.OnFlush();
+        return policy.Apply(_options).BypassesPageCache;
     }
 
     private void Read(int blocks)

@@ -1,10 +1,12 @@
+using AkkaKv.Testing;
+
 namespace AkkaKv.Storage.Tests;
 
 /// <summary>Uses real files. The results must be the same whether or not the file system supports direct I/O.</summary>
 public sealed class DirectIOTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("akkakv-").FullName;
-    private readonly LocalFileSystem _files = LocalFileSystem.Instance;
+    private IFileSystem _files = LocalFileSystem.Instance;
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
@@ -73,6 +75,27 @@ public sealed class DirectIOTests : IDisposable
 
         await using var reopened = LsmStore.Open(_directory, options, _files);
         Assert.All(values.Index().Skip(300), row => Assert.Equal(row.Item, Rows.Text(reopened.Get(HashedStore.KeyOf(row.Index % 600))!.Value)));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Direct_read_should_check_the_page_cache_once_per_table(bool isCached)
+    {
+        var checks = 0;
+        var files = new FaultInjectionFileSystem();
+        files.CreateDirectory(_directory);
+        _files = files;
+        var values = Values(5_000, 500);
+        var info = WriteTable(number: 1, values, bypassesCache: false);
+        files.IsInPageCache = _ =>
+        {
+            checks++;
+            return isCached;
+        };
+
+        Assert.Equal(values, ReadDirect(info));
+        Assert.Equal(1, checks);
     }
 
     [Fact]
