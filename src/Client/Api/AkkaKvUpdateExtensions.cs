@@ -5,8 +5,10 @@ namespace AkkaKv;
 
 /// <summary>Read-modify-write operations.</summary>
 /// <remarks>
-/// Strong keys need no merge function. If an ordinary key has concurrent values (siblings), an update merges them with the given function
-/// or with <see cref="IMergeable{T}"/>. With neither, it throws <see cref="AkkaKvException"/> and leaves the siblings in place.
+/// <para>Strong keys need no merge function. If an ordinary key has concurrent values (siblings), an update merges them with the given
+/// function or with <see cref="IMergeable{T}"/>. With neither, it throws <see cref="AkkaKvException"/> and leaves them in place.</para>
+/// <para>An update that can merge siblings also works while most of an ordinary key's replicas are down. It may then miss the writes of
+/// other clients, which remain as siblings. Set <see cref="AkkaKvWriteOptions.IsStrict"/> to make it fail instead.</para>
 /// </remarks>
 public static class AkkaKvUpdateExtensions
 {
@@ -28,7 +30,7 @@ public static class AkkaKvUpdateExtensions
         [OverloadResolutionPriority(1)]
         public Task<T> UpdateAsync<T>(
             string key, Func<T?, T> change, AkkaKvWriteOptions? options, CancellationToken cancellationToken = default) =>
-            client.UpdateAsync(key, change, DefaultMerge<T>(key), options, cancellationToken);
+            ChangeAsync(client, key, change, merge: null, options, cancellationToken);
 
         /// <summary>Reads a key, changes its value and writes it back, using the given function to merge siblings.</summary>
         /// <param name="key">The key.</param>
@@ -48,10 +50,8 @@ public static class AkkaKvUpdateExtensions
             string key, Func<T?, T> change, Func<T, T, T> merge, AkkaKvWriteOptions? options,
             CancellationToken cancellationToken = default)
         {
-            ArgumentNullException.ThrowIfNull(change);
-            var result = await UpdateQueue.Of(client)
-                .UpdateAsync(key, (value, update) => update.Put(change(value)), merge, options, cancellationToken).ConfigureAwait(false);
-            return result.Value!;
+            ArgumentNullException.ThrowIfNull(merge);
+            return await ChangeAsync(client, key, change, merge, options, cancellationToken).ConfigureAwait(false);
         }
 
         // These functions take two parameters, because a different return type alone would make calls such as "_ => new()" ambiguous.
@@ -72,21 +72,26 @@ public static class AkkaKvUpdateExtensions
         public Task<AkkaKvUpdateResult<T>> UpdateAsync<T>(
             string key, Func<T?, AkkaKvUpdate<T>, AkkaKvUpdateResult<T>> decide, AkkaKvWriteOptions? options,
             CancellationToken cancellationToken = default) =>
-            client.UpdateAsync(key, decide, DefaultMerge<T>(key), options, cancellationToken);
+            UpdateQueue.Of(client).UpdateAsync(key, decide, merge: null, options, cancellationToken);
 
         /// <summary>Reads a key and merges its siblings, older first, then stores a value, deletes the key or aborts.</summary>
         /// <exception cref="AkkaKvException">The value was not changed, or the outcome is unknown.</exception>
         public Task<AkkaKvUpdateResult<T>> UpdateAsync<T>(
             string key, Func<T?, AkkaKvUpdate<T>, AkkaKvUpdateResult<T>> decide, Func<T, T, T> merge, AkkaKvWriteOptions? options = null,
-            CancellationToken cancellationToken = default) =>
-            UpdateQueue.Of(client).UpdateAsync(key, decide, merge, options, cancellationToken);
+            CancellationToken cancellationToken = default)
+        {
+            ArgumentNullException.ThrowIfNull(merge);
+            return UpdateQueue.Of(client).UpdateAsync(key, decide, merge, options, cancellationToken);
+        }
     }
 
-    private static Func<T, T, T> DefaultMerge<T>(string key) => (older, newer) => older is IMergeable<T> mergeable
-        ? mergeable.Merge(newer)
-        : throw new AkkaKvException(
-            new BadRequest(
-                $"The key has concurrent values (siblings), and {typeof(T)} has no merge function. Nothing was changed. Pass a merge "
-                + "function to UpdateAsync, or implement IMergeable<T>. Strong keys do not get siblings."),
-            key);
+    private static async Task<T> ChangeAsync<T>(
+        IAkkaKvClient client, string key, Func<T?, T> change, Func<T, T, T>? merge, AkkaKvWriteOptions? options,
+        CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(change);
+        var result = await UpdateQueue.Of(client)
+            .UpdateAsync(key, (value, update) => update.Put(change(value)), merge, options, cancellationToken).ConfigureAwait(false);
+        return result.Value!;
+    }
 }

@@ -4,6 +4,7 @@ namespace AkkaKv;
 /// Defines how two concurrent values are merged. The merge must be commutative, associative and idempotent, like a set union or the maximum
 /// of two numbers.
 /// </summary>
+/// <remarks>Updates of a mergeable type remain available while most of an ordinary key's replicas are down.</remarks>
 /// <typeparam name="T">The type itself.</typeparam>
 public interface IMergeable<T>
 {

@@ -1,6 +1,6 @@
 namespace AkkaKv.Protocol;
 
-/// <summary>One attempt to store several updates of a key: a read, each update in order, and one conditional write.</summary>
+/// <summary>One attempt to store several updates of a key: a read, each update in order, and one write.</summary>
 internal static class UpdateBatch
 {
     /// <summary>Bounds the serialization work between the read and the write, during which other writers cause a conflict.</summary>
@@ -8,18 +8,14 @@ internal static class UpdateBatch
 
     /// <summary>Completes the updates whose outcome is final; the others need another attempt. Does not throw.</summary>
     /// <returns>The failure that makes a retry necessary, or null.</returns>
-    public static async Task<RequestFailure?> RunAsync(IAkkaKvClient client, string key, List<PendingUpdate> updates)
+    public static async Task<RequestFailure?> RunAsync(IAkkaKvClient client, LastWrites lastWrites, string key, List<PendingUpdate> updates)
     {
         try
         {
-            var get = new Get(KeyText.ToBytes(key)) { Timeout = updates[0].Options.Timeout, IsStrict = updates[0].Options.IsStrict };
-            var read = await RequestBuilder.SendAsync(client, get, CancellationToken.None).ConfigureAwait(false);
-            // An update that aborts, or deletes a missing key, sends no condition that would detect a stale read.
-            read = await SloppyRead.ConfirmAsync(client, get, read, CancellationToken.None).ConfigureAwait(false);
+            var requests = new UpdateRequests(client, lastWrites, key, updates[0]);
+            var read = await requests.ReadAsync().ConfigureAwait(false);
             var (write, applied) = Apply(updates, read);
-            var (reply, retry) = write is null
-                ? default
-                : await WriteSender.SendAsync(client, write, CancellationToken.None).ConfigureAwait(false);
+            var (reply, retry) = write is null ? default : await requests.WriteAsync(write, read).ConfigureAwait(false);
             var failure = reply as RequestFailure;
             // A single update may have made the write invalid. Smaller batches isolate it.
             if (failure is PreconditionFailed || (failure is ValueTooLarge or RequestTooLarge or BadRequest && applied.Count > 1))
@@ -41,7 +37,7 @@ internal static class UpdateBatch
         return null;
     }
 
-    /// <summary>Returns the conditional write that has the effect of all applied updates, or null if they change nothing.</summary>
+    /// <summary>Returns the write that has the effect of all applied updates, or null if they change nothing.</summary>
     private static (WriteRequest? Write, List<(PendingUpdate Update, Exception? Error)> Applied) Apply(
         List<PendingUpdate> updates, ClientReply read)
     {
@@ -67,21 +63,14 @@ internal static class UpdateBatch
         }
 
         if (write is Put last && !wasDeleted && read is Found found) write = KeepingExpiry(last, found);
-        return (write is null ? null : Superseding(write, read), applied);
+        return (write is Delete && read is NotFound ? null : write, applied);
     }
-
-    /// <summary>The write that replaces exactly what was read; null if it would delete a missing key.</summary>
-    private static WriteRequest? Superseding(WriteRequest write, ClientReply read) => read switch
-    {
-        Found found => write with { Context = found.Context, Condition = new WriteCondition(WriteConditionKind.ETagIs, found.ETag) },
-        _ when write is Delete => null,
-        _ => write with { Context = ((NotFound)read).Context, Condition = new WriteCondition(WriteConditionKind.DoesNotExist) },
-    };
 
     /// <summary>Gives a put the expiry of the value that it replaces, unless it has one of its own.</summary>
     private static Put KeepingExpiry(Put put, Found found)
     {
-        if (put.TimeToLive is not null || SiblingOrder.LastToExpire(found) is not { TimeToLive: { } left } last) return put;
+        var last = found.Versions is [var only] ? only : SiblingOrder.LastToExpire(found);
+        if (put.TimeToLive is not null || last is not { TimeToLive: { } left }) return put;
         // Redis commands can set an expiry time beyond the longest TTL.
         var longest = RequestLimits.MaximumTimeToLive.TotalMilliseconds;
         return put with

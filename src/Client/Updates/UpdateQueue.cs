@@ -16,6 +16,8 @@ internal sealed class UpdateQueue(IAkkaKvClient client)
     private static readonly Backoff ConflictBackoff = new(1, 100, Jitter: 1);
     private static readonly ConditionalWeakTable<IAkkaKvClient, UpdateQueue> ByClient = [];
 
+    private readonly LastWrites _lastWrites = new(client.Options.TimeProvider);
+
     // Also the lock for the queues, their updates and _count.
     private readonly Dictionary<string, LinkedList<PendingUpdate>> _queues = new(StringComparer.Ordinal);
     private int _count;
@@ -24,21 +26,22 @@ internal sealed class UpdateQueue(IAkkaKvClient client)
     public static UpdateQueue Of(IAkkaKvClient client) => ByClient.GetValue(client, static owner => new UpdateQueue(owner));
 
     /// <summary>Applies an update after the earlier updates of its key, and returns what it did.</summary>
+    /// <remarks>If <paramref name="merge"/> is null, siblings are merged with <see cref="IMergeable{T}"/>.</remarks>
     /// <exception cref="AkkaKvException">The value was not changed, or the outcome is unknown.</exception>
     public async Task<AkkaKvUpdateResult<T>> UpdateAsync<T>(
-        string key, Func<T?, AkkaKvUpdate<T>, AkkaKvUpdateResult<T>> decide, Func<T, T, T> merge, AkkaKvWriteOptions? options,
+        string key, Func<T?, AkkaKvUpdate<T>, AkkaKvUpdateResult<T>> decide, Func<T, T, T>? merge, AkkaKvWriteOptions? options,
         CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(decide);
-        ArgumentNullException.ThrowIfNull(merge);
         if (options is { IfMatch: not null } or { Context.Length: > 0 })
             throw new ArgumentException("UpdateAsync uses the context and ETag that it reads. Omit IfMatch and Context.", nameof(options));
         cancellationToken.ThrowIfCancellationRequested();
 
         var (keyBytes, serializer) = (KeyText.ToBytes(key), client.Options.Serializer);
         options ??= new();
+        var canMerge = merge is not null || typeof(T).IsAssignableTo(typeof(IMergeable<T>));
         AkkaKvUpdateResult<T> result = null!;
-        await RunAsync(key, new PendingUpdate(options, Apply), cancellationToken).ConfigureAwait(false);
+        await RunAsync(key, new PendingUpdate(options, canMerge, Apply), cancellationToken).ConfigureAwait(false);
         return result;
 
         WriteRequest? Apply(ClientReply read, WriteRequest? previous)
@@ -65,9 +68,11 @@ internal sealed class UpdateQueue(IAkkaKvClient client)
         (bool Exists, T? Value) Decode(ClientReply read, WriteRequest? previous) => (previous, read) switch
         {
             (Put earlier, _) => (true, ValueCodec.Decode<T>(serializer, keyBytes, earlier.Value, earlier.ContentType)),
-            (null, Found found) => (true, SiblingOrder.Values<T>(found, keyBytes, serializer).Aggregate(merge)),
+            (null, Found found) => (true, SiblingOrder.Values<T>(found, keyBytes, serializer).Aggregate(merge ?? MergeOrThrow)),
             _ => (false, default(T)),
         };
+
+        T MergeOrThrow(T older, T newer) => older is IMergeable<T> mergeable ? mergeable.Merge(newer) : throw NoMergeFunction<T>(key);
     }
 
     /// <summary>The value that an update starts from, if it is a Redis hash. Redis clients need it to remain one.</summary>
@@ -125,7 +130,7 @@ internal sealed class UpdateQueue(IAkkaKvClient client)
         var batch = BeginAttempt(key, queue, batchSize);
         while (batch.Count > 0)
         {
-            var failure = await UpdateBatch.RunAsync(client, key, batch).ConfigureAwait(false);
+            var failure = await UpdateBatch.RunAsync(client, _lastWrites, key, batch).ConfigureAwait(false);
             var conflict = failure as PreconditionFailed;
             EndAttempt(queue, conflict);
             if (conflict is null)
@@ -186,6 +191,12 @@ internal sealed class UpdateQueue(IAkkaKvClient client)
         _count--;
         entry.Value.Outcome.TrySetResult(false);
     }
+
+    private static AkkaKvException NoMergeFunction<T>(string key) => new(
+        new BadRequest(
+            $"The key has concurrent values (siblings), and {typeof(T)} has no merge function. Nothing was changed. Pass a merge "
+            + "function to UpdateAsync, or implement IMergeable<T>. Strong keys do not get siblings."),
+        key);
 
     private static AkkaKvUnavailableException Overload(string key, string detail) =>
         new(new Overloaded(TimeSpan.FromMilliseconds(ConflictBackoff.LimitMilliseconds)), key) { Detail = detail };

@@ -37,6 +37,12 @@ internal sealed record RetryRule(FailureClass Retried, Backoff Backoff)
         HonorsRetryAfter = true,
     };
 
+    /// <summary>For the write of an update whose outcome is unknown. Its client has already spread the attempts with jitter.</summary>
+    public static RetryRule Update { get; } = new(Brief | FailureClass.Outage | FailureClass.Timeout, new Backoff(25, 200, Jitter: 0))
+    {
+        ShortestAttemptMilliseconds = 50,
+    };
+
     /// <summary>For the persistence plugins, where a failure stops an actor. They resend an unresolvable write with a new ID.</summary>
     public static RetryRule Persistence { get; } =
         new(Brief | Lasting | FailureClass.Timeout | FailureClass.Unresolvable, new Backoff(20, 640))

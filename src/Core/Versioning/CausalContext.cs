@@ -55,8 +55,9 @@ public sealed class ContextSeal
     /// <summary>The maximum token size in bytes, enough for over 200 entries.</summary>
     public const int MaximumBytes = 4096;
 
-    private const byte FormatVersion = 1;
-    private const int ChecksumBytes = 8;
+    internal const byte FormatVersion = 1;
+    internal const int ChecksumBytes = 8;
+
     private const uint RestoreIndex = uint.MaxValue;
 
     /// <summary>The maximum combined size of the version, key token, purge number and entry count.</summary>

@@ -116,8 +116,9 @@ public sealed class ClientActorTests : TestKit
     public async Task Retry_of_a_timeout_should_take_effect_once(bool tookEffect)
     {
         var timedOut = new RequestTimeout(1, 2);
-        object[] writes =
-            [new Add("n/a", 1), new Transact([], [new Add("n/b", 1)]), new MultiPut([new Add("n/c", 1)]), new AddToBasket("d", "fig")];
+        // An update that is not strict would resend its write itself.
+        var update = new AddToBasket("d", "fig") { Options = new() { IsStrict = true } };
+        object[] writes = [new Add("n/a", 1), new Transact([], [new Add("n/b", 1)]), new MultiPut([new Add("n/c", 1)]), update];
         foreach (var write in writes)
         {
             _client.Intercept = async request =>

@@ -46,11 +46,14 @@ internal sealed class ShippedClient : IClientPort
     /// <summary>Plants a bug: nodes receive the early hedge of a write without the retry flag.</summary>
     public bool OmitsEarlyRetryFlags { get; init; }
 
-    public void Send(ClientRequest request, Action<ClientReply> reply)
+    public void Send(ClientRequest request, Action<ClientReply> reply) => Send(request, timeoutMilliseconds: 1_500, reply);
+
+    public void Send(ClientRequest request, long timeoutMilliseconds, Action<ClientReply> reply)
     {
         if (request is WriteRequest { WriteId: null } write) request = write with { WriteId = _writeIds.Next() };
         var pending = new PendingRequest<ClientReply>(
-            ProtocolCodec.KindOf(request), ProtocolCodec.Encode(request), Token.Of(request.Key.Span), _dispatcher.Now + 1_500, throws: false);
+            ProtocolCodec.KindOf(request), ProtocolCodec.Encode(request), Token.Of(request.Key.Span), _dispatcher.Now + timeoutMilliseconds,
+            throws: false);
         _callers.Add(pending, reply);
         _dispatcher.Accept(pending, _dispatcher.Now);
         _dispatcher.Pump();

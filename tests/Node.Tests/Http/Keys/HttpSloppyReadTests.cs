@@ -9,7 +9,7 @@ public sealed class HttpSloppyReadTests
     private const string FourMembers = "akkakv.cluster.expect = 4";
 
     [Fact]
-    public async Task Degraded_read_should_be_marked_and_counted_and_never_decide_an_update()
+    public async Task Degraded_read_should_be_marked_and_counted_and_never_decide_an_update_that_cannot_merge()
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 4, FourMembers);
         var owner = await StopTwoOwnersAsync(cluster);
@@ -30,7 +30,7 @@ public sealed class HttpSloppyReadTests
         Assert.True(await client.GetEntryAsync<int>("cart") is { Exists: false, IsSloppy: true });
         var options = new AkkaKvWriteOptions { Timeout = TimeSpan.FromSeconds(1) };
         await Assert.ThrowsAsync<AkkaKvUnavailableException>(
-            () => client.UpdateAsync<int>("cart", (_, update) => update.Delete(), Math.Max, options));
+            () => client.UpdateAsync<int>("cart", (_, update) => update.Delete(), options));
     }
 
     [Fact]

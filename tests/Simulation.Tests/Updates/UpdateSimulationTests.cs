@@ -1,0 +1,28 @@
+using Xunit.Abstractions;
+
+namespace AkkaKv.Simulation.Tests;
+
+public sealed class UpdateSimulationTests(ITestOutputHelper output)
+{
+    [Fact]
+    public void Every_acknowledged_update_should_count_once() => Seeds.Run(
+        output, "update", 40, (seed, trace) => UpdateRun.Run(seed, UpdateBug.None, trace),
+        "update acknowledged", "update conflicted", "update read sloppily", "update resent without its condition");
+
+    [Fact]
+    public void Checker_should_find_an_update_that_ignores_its_clients_last_write() =>
+        Find(UpdateBug.LastWriteForgotten, "did not build on");
+
+    [Fact]
+    public void Checker_should_find_an_update_that_starts_over_after_an_unknown_outcome() =>
+        Find(UpdateBug.TimeoutTakenForConflict, "applied twice");
+
+    [Fact]
+    public void Checker_should_find_an_update_that_needs_a_quorum() => Find(UpdateBug.ConditionRequired, "failed although");
+
+    private void Find(UpdateBug bug, string symptom) => Seeds.Find(output, bug.ToString(), (1, 2_000), seed =>
+    {
+        var fault = Xunit.Record.Exception(() => UpdateRun.Run(seed, bug, trace: null));
+        if (fault?.Message.Contains(symptom, StringComparison.Ordinal) == true) throw fault;
+    });
+}
