@@ -65,9 +65,9 @@ public sealed class InMemoryAkkaKv : IAkkaKvClient
         MemoryWatch.ReadAsync(_replica, request, Options.TimeProvider, cancellationToken);
 
     /// <summary>
-    /// Simulates a network partition and returns a client on the minority side, where strong keys, locks and counters are unavailable. It
-    /// starts with the current data, and neither side sees the other's later writes. Disposing it heals the partition and merges its writes
-    /// into this cluster.
+    /// Simulates a network partition and returns a client on the minority side, where strong keys, locks and <c>AddAsync</c> are
+    /// unavailable. It starts with the current data, and neither side sees the other's later writes. Disposing it heals the partition and
+    /// merges its writes into this cluster.
     /// </summary>
     public IAkkaKvClient Partition() => new MinorityClient(Options, _replica, _cluster.AddReplica(_replica));
 

@@ -129,6 +129,7 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
     {
         Get get => Read(get),
         Add add => Add(add),
+        MergeableUpdate update => cluster.IsStrong(update.Key) ? UpdateStrong(update) : UpdateOrdinary(update),
         Acquire acquire => _waiters.Record(acquire, Acquire(acquire)),
         Release release => _waiters.Record(release, Release(release)),
         Put put when HeldLeaseOf(put.Key) is { } held => held,
@@ -229,6 +230,69 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
         return reply is Written done ? new Added(sum, done.Context, done.ETag, done.Version) : reply;
     }
 
+    private ClientReply UpdateStrong(MergeableUpdate update)
+    {
+        _rows.TryGetValue(new MemoryRow(update.Key), out var row);
+        var held = LiveRevisionOf(row) == 0 ? null : Found(row!).Versions[0];
+        var (json, failure) = MergeableJson.Apply(
+            held is null ? null : (held.Value, held.ContentType), update, RequestLimits.DefaultValueBytes);
+        if (failure is not null) return failure;
+        var reply = Write(new Put(update.Key, json)
+        {
+            WriteId = update.WriteId,
+            ContentType = update.Type.ContentType(),
+            TimeToLive = update.TimeToLive ?? held?.TimeToLive,
+            ExpiresAtUnixMilliseconds = update.TimeToLive is null ? held?.ExpiresAtUnixMilliseconds : null,
+        });
+        return reply is Written ? Updated(RowOf(update.Key)) : reply;
+    }
+
+    private ClientReply UpdateOrdinary(MergeableUpdate update)
+    {
+        if (Validate(update, out var context) is { } error) return error;
+        _rows.TryGetValue(new MemoryRow(update.Key), out var row);
+        var held = row?.Record;
+        var written = NextSibling(update, held);
+        var outcome = new MergeableWrite
+        {
+            Update = update with { WriteId = written.WriteId },
+            Dot = written.Dot,
+            Timestamp = written.Timestamp,
+            Now = cluster.Time.GetUtcNow().ToUnixTimeMilliseconds(),
+            ValueBytesLimit = RequestLimits.DefaultValueBytes,
+            Context = context?.Vector,
+        }.Apply(held);
+        if (outcome.Failure is { } failure) return failure;
+
+        written = written with
+        {
+            Value = outcome.State,
+            ContentType = update.Type.ContentType(),
+            ExpiresAtUnixMilliseconds = outcome.ExpiresAtUnixMilliseconds,
+        };
+        row ??= RowOf(update.Key);
+        row.Record = Record.Supersede(held, held?.Vector ?? VersionVector.Empty, default, written);
+        WakeWatches();
+        return Updated(row);
+    }
+
+    private Updated Updated(MemoryRow row)
+    {
+        var found = Found(row);
+        return new Updated(found.Versions[0].Value, found.Context, found.ETag, found.Version);
+    }
+
+    private Sibling NextSibling(WriteRequest request, Record? held)
+    {
+        var actor = new VersionActor(id, 1);
+        return new Sibling
+        {
+            Dot = new Dot(actor, (held?.Vector.CounterOf(actor) ?? 0) + 1),
+            WriteId = request.WriteId ?? cluster.WriteIds.Next(),
+            Timestamp = cluster.Clock.Next(held?.LatestTimestamp ?? default),
+        };
+    }
+
     private ClientReply Write(WriteRequest request)
     {
         if (Validate(request, out var context) is { } error) return error;
@@ -239,12 +303,8 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
         if (request.Condition.Kind == WriteConditionKind.DoesNotExist && ContextSeal.CoversNothing(request.Context)) context = null;
         if (held is null && put is null && request.Condition.Kind == WriteConditionKind.None)
             return new Deleted(ContextOfMissingKey(request), "", "");
-        var actor = new VersionActor(id, 1);
-        var written = new Sibling
+        var written = NextSibling(request, held) with
         {
-            Dot = new Dot(actor, (held?.Vector.CounterOf(actor) ?? 0) + 1),
-            WriteId = request.WriteId ?? cluster.WriteIds.Next(),
-            Timestamp = cluster.Clock.Next(held?.LatestTimestamp ?? default),
             IsTombstone = put is null,
             // Copy the value, because the caller may reuse its memory.
             Value = put?.Value.ToArray() ?? default,

@@ -44,6 +44,22 @@ internal static class RequestBuilder
         };
     }
 
+    /// <summary>Applies the options to an update whose caller does not use the response.</summary>
+    public static MergeableUpdate Update(MergeableUpdate update, AkkaKvWriteOptions? options)
+    {
+        if (options?.IfMatch is not null)
+            throw new ArgumentException("A change to a counter, set or map cannot have a condition. Omit IfMatch.", nameof(options));
+        return update with
+        {
+            TimeToLive = options?.TimeToLive,
+            Context = options?.Context ?? default,
+            W = options?.Consistency ?? Consistency.Default,
+            IsStrict = options?.IsStrict ?? false,
+            Timeout = options?.Timeout,
+            OmitsMetadata = true,
+        };
+    }
+
     /// <summary>Sends a request for one key.</summary>
     /// <exception cref="AkkaKvException">The request has failed.</exception>
     public static async Task<ClientReply> SendAsync(IAkkaKvClient client, ClientRequest request, CancellationToken cancellationToken)

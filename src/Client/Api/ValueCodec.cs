@@ -14,12 +14,11 @@ internal static class ValueCodec
     /// <exception cref="ArgumentException">The value is null, an unawaited task, or a string that is not valid Unicode.</exception>
     public static (ReadOnlyMemory<byte> Bytes, string ContentType) Encode<T>(AkkaKvSerializer serializer, T value)
     {
+        RejectTask(value);
         switch (value)
         {
             case null:
                 throw new ArgumentNullException(nameof(value), "A value cannot be null. Use DeleteAsync to remove one.");
-            case Task or ValueTask:
-                throw new ArgumentException("The value is a task. Await it, and store its result.", nameof(value));
             case string text when typeof(T) == typeof(string):
                 return (UnicodeText.ToUtf8(text, nameof(value)), "");
             case byte[] bytes when typeof(T) == typeof(byte[]):
@@ -35,6 +34,12 @@ internal static class ValueCodec
                 serializer.Serialize(buffer, value);
                 return (buffer.WrittenMemory, serializer.ContentType);
         }
+    }
+
+    /// <exception cref="ArgumentException">The value is an unawaited task.</exception>
+    public static void RejectTask<T>(T value)
+    {
+        if (value is Task or ValueTask) throw new ArgumentException("The value is a task. Await it, and store its result.", nameof(value));
     }
 
     /// <summary>Encodes the new value of a Redis hash.</summary>
@@ -55,6 +60,7 @@ internal static class ValueCodec
             if (IsBuffer<T>()) return DecodeBuffer<T>(serializer, bytes, contentType);
             if (!Is<T, JsonElement>() && contentType.StartsWith("application/vnd.akkakv.collection.", StringComparison.Ordinal))
                 throw new FormatException("The key holds a Redis collection, and a read returns only its summary.");
+            if (MergeableTypes.Of(contentType) is not null) return JsonOf(serializer).Deserialize<T>(bytes.Span);
             return HashValue.IsHash(contentType) ? JsonOf(serializer).DeserializeHash<T>(bytes) : serializer.Deserialize<T>(bytes.Span);
         }
         catch (Exception e) when (e is JsonException or DecoderFallbackException or FormatException or InvalidDataException)
@@ -97,7 +103,7 @@ internal static class ValueCodec
     private static bool Is<T, TStruct>()
         where TStruct : struct => typeof(T) == typeof(TStruct) || typeof(T) == typeof(TStruct?);
 
-    /// <summary>A hash is JSON, whichever serializer the client uses for its own values.</summary>
-    private static JsonValueSerializer JsonOf(AkkaKvSerializer serializer) =>
+    /// <summary>Hashes and mergeable values are JSON, whichever serializer the client uses for its own values.</summary>
+    public static JsonValueSerializer JsonOf(AkkaKvSerializer serializer) =>
         serializer as JsonValueSerializer ?? (JsonValueSerializer)AkkaKvSerializer.Default;
 }

@@ -29,6 +29,10 @@ internal sealed class ClientDispatcher
         "The node that the request was routed to runs an earlier release, which limits a transaction to 1,000 keys or operations and "
         + "4 MiB. Nothing was changed. Upgrade every node, or split the transaction.");
 
+    private static readonly BadRequest MergeableUpdatesUnsupported = new(
+        "The node that received the request runs a release without mergeable counters, sets and maps. Nothing was changed. "
+        + "Upgrade every node to 0.5.0 or later, and finalize the upgrade.");
+
     private readonly ClientSettings _settings;
     private readonly IClientPort _port;
     private readonly Random _random;
@@ -291,6 +295,8 @@ internal sealed class ClientDispatcher
 
     private void HandleReply(NodeLink link, PendingRequest request, ClientReply reply)
     {
+        if (request.Kind == MessageKind.MergeableUpdate && LegacyErrors.IsUnknownKind(reply, request.Kind))
+            reply = MergeableUpdatesUnsupported;
         link.Window.Adapt(reply, link.RequestsInFlight, link.LastReceivedAt);
         _keyWindows.OnReply(request, reply);
         if (reply is Overloaded { IsForOneKey: false } or RateLimited) _earlyHedges.OnOverloaded(Now);

@@ -132,7 +132,7 @@ internal sealed class EarlyHedges(ClientSettings settings, ClusterLinks links, D
         var since = now - (_writes.DelayMilliseconds / 2);
         return links.All.Any(link => link is HttpLink && link.LastResponseAt >= since)
             && IsSafeToHedge(write)
-            && WriteOf(write) is (Put or Delete) and { Condition.Kind: WriteConditionKind.None };
+            && WriteOf(write) is (Put or Delete or MergeableUpdate) and { Condition.Kind: WriteConditionKind.None };
     }
 
     /// <summary>Removes and returns the oldest attempt that is still in flight, if it has reached an age.</summary>

@@ -40,7 +40,7 @@ internal sealed class KeyWindows(TimeProvider time, Action<PendingRequest> grant
     public bool TryHold(PendingRequest request)
     {
         if (!_paced.Contains(request.Token)) return false;
-        if (request.Kind is not (MessageKind.Get or MessageKind.Put or MessageKind.Delete)) return false;
+        if (request.Kind is not (MessageKind.Get or MessageKind.Put or MessageKind.Delete or MessageKind.MergeableUpdate)) return false;
         if (request is not { Turn: KeyTurn.None, IsSent: false, IsUncertain: false, Hedged: null }) return false;
 
         if (!_keys.ContainsKey(request.Token)) _keys.Add(request.Token, new KeyQueues());

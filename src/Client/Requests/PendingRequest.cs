@@ -84,7 +84,7 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
 
     public bool WritesOneKey =>
         Kind is MessageKind.Put or MessageKind.Delete or MessageKind.Add or MessageKind.AddWithExpiry
-            or MessageKind.Acquire or MessageKind.Release;
+            or MessageKind.MergeableUpdate or MessageKind.Acquire or MessageKind.Release;
 
     public bool IsFirstAttempt =>
         ProtocolCodec.Decode(Kind, Body) is WriteRequest { WriteId.IsRetry: false } or Transact { WriteId.IsRetry: false };
@@ -156,6 +156,7 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
     {
         _cancellation.Unregister();
         if (Link?.Peer is { } peer) Span?.SetTag("network.peer.address", peer.IdnHost).SetTag("network.peer.port", peer.Port);
+        reply = ReplyAnnotations.WithAttempts(reply, Attempts);
         if (Writer is var (pool, id)) pool.Complete(Token, id, reply);
         Writer = null;
         if (IsCanceled) Cancel(_cancellationToken);

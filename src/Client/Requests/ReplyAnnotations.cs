@@ -21,9 +21,13 @@ internal static class ReplyAnnotations
     {
         if (reply is RequestTimeout && ProtocolCodec.Decode(kind, body) is IClientRequest request) return Add(reply, request);
         var hasOneKey = kind is MessageKind.Get or MessageKind.Put or MessageKind.Delete or MessageKind.Add or MessageKind.AddWithExpiry
-            or MessageKind.Acquire or MessageKind.Release;
+            or MessageKind.MergeableUpdate or MessageKind.Acquire or MessageKind.Release;
         return hasOneKey ? WithKey(reply, FieldOf(FieldOf(body, Wire.Get.HeadFieldNumber), Wire.RequestHead.KeyFieldNumber)) : reply;
     }
+
+    /// <summary>Sets <see cref="Updated.IsRetried"/> after several attempts, also if the first one has responded.</summary>
+    public static ClientReply WithAttempts(ClientReply reply, int attempts) =>
+        attempts > 1 && reply is Updated updated ? updated with { IsRetried = true } : reply;
 
     /// <summary>An oversized key is left out, so that its rejection stays small.</summary>
     public static ClientReply WithKey(ClientReply reply, ReadOnlyMemory<byte> key) =>

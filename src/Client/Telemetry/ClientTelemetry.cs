@@ -49,6 +49,7 @@ internal static class ClientTelemetry
             Get => ("get", 1),
             Delete => ("delete", 1),
             Add => ("add", 1),
+            MergeableUpdate => ("update", 1),
             Acquire => ("acquire", 1),
             Release => ("release", 1),
             ListKeys => ("list", 1),

@@ -59,6 +59,7 @@ internal sealed class UpdateQueue(IAkkaKvClient client)
 
             if (result.Action == AkkaKvUpdateAction.Delete)
                 return new Delete(keyBytes) { W = options.Consistency, IsStrict = options.IsStrict, Timeout = options.Timeout };
+            if (previous is null) MergeableValues.RejectReplacement(key, read);
             if (HashOf(read, previous) is not { } hash) return RequestBuilder.Put(client, keyBytes, result.Value, options);
             var put = RequestBuilder.Put(client, keyBytes, ValueCodec.EncodeHash(serializer, result.Value, hash), options);
             return put with { ContentType = HashValue.ContentType };

@@ -33,13 +33,13 @@ internal sealed class NodeClient(NodeParts node) : IAkkaKvClient
     {
         var left = timeout;
         var isUncertain = false;
-        while (true)
+        for (var attempts = 1; ; attempts++)
         {
             var reply = await ask(MessageGate.Within(request, left), left).WaitAsync(cancellationToken).ConfigureAwait(false);
             // The router retries the writes of a batch itself.
             if (reply is RequestTimeout && request is MultiPut) return reply;
             if (!await retries.TryWaitAsync(reply, timeout, cancellationToken).ConfigureAwait(false))
-                return WriteRetries.Report(reply, isUncertain);
+                return ReplyAnnotations.WithAttempts(WriteRetries.Report(reply, isUncertain), attempts);
 
             left = retries.Left(timeout);
             if (reply is RequestTimeout && ReplyAnnotations.RetryOf(request) is { } retry)

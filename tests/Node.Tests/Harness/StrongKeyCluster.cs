@@ -5,11 +5,17 @@ public sealed class StrongKeyCluster : IAsyncLifetime
 {
     private TestCluster _cluster = null!;
 
+    internal TestCluster Nodes => _cluster;
+
     public async Task InitializeAsync() =>
         _cluster = await TestCluster.StartAsync(3, RedisCluster.LongTimeouts + """akkakv.cluster.consistency.strong = ["strong/"]""");
 
     public async Task DisposeAsync() => await _cluster.DisposeAsync();
 
-    internal IAkkaKvClient Connect() =>
-        AkkaKvCluster.Connect(new AkkaKvOptions { Endpoints = [_cluster.Http.Address.Authority], Timeout = Eventually.Limit });
+    internal IAkkaKvClient Connect(bool disablesDirectConnections = false) => AkkaKvCluster.Connect(new AkkaKvOptions
+    {
+        Endpoints = [_cluster.Http.Address.Authority],
+        Timeout = Eventually.Limit,
+        DisableDirectConnections = disablesDirectConnections,
+    });
 }

@@ -48,6 +48,18 @@ public sealed class ClientActorTests : TestKit
     }
 
     [Fact]
+    public async Task Mergeable_updates_of_one_key_should_run_in_order_and_survive_a_null_field()
+    {
+        Send(
+            new UpdateMap("cart") { Put = [null!] }, new UpdateMap("cart") { Put = [new MapField("apple", "3"), new MapField("pear", "2")] },
+            new UpdateMap("cart") { Remove = ["apple"] });
+
+        await ExpectMsgAsync<BadRequest>();
+        Assert.Equal("""{"apple":3,"pear":2}"""u8.ToArray(), (await ExpectMsgAsync<Updated>()).Value.ToArray());
+        Assert.Equal("""{"pear":2}"""u8.ToArray(), (await ExpectMsgAsync<Updated>()).Value.ToArray());
+    }
+
+    [Fact]
     public async Task Long_wait_should_reject_a_request_only_after_a_failure()
     {
         HoldCalls();
