@@ -1,24 +1,51 @@
-using System.Collections.Immutable;
 using AkkaKv;
 using AkkaKv.Protocol;
 using AkkaKv.Testing;
 using Xunit;
 
-public record Cart(ImmutableSortedSet<string> Items) : IMergeable<Cart>
-{
-    public Cart Merge(Cart other) => new(Items.Union(other.Items));
-}
-
 public class CartTests
 {
     [Fact]
-    public async Task Concurrent_carts_are_merged_after_a_partition()
+    public async Task Changes_on_both_sides_of_a_partition_are_merged()
     {
         await using var kv = new InMemoryAkkaKv();
-        await using (var other = kv.Partition())    // a second client, partitioned from the first
-            await Task.WhenAll(kv.PutAsync("cart/7", new Cart(["apple"])), other.PutAsync("cart/7", new Cart(["pear"])));
-        kv.FailNext(new NotEnoughReplicas(2, 1));   // the partition has healed, leaving two siblings; inject one failure
-        await Assert.ThrowsAsync<AkkaKvUnavailableException>(() => kv.GetAsync<Cart>("cart/7"));
-        Assert.Equal(["apple", "pear", "plum"], (await kv.UpdateAsync<Cart>("cart/7", cart => new(cart!.Items.Add("plum")))).Items);
+        var laptop = new Cart(kv, "ada");
+        await laptop.SetQuantityAsync("plum", 1);
+
+        await using (var other = kv.Partition())    // a second client; disposing it heals the partition
+        {
+            var phone = new Cart(other, "ada");
+            await laptop.SetQuantityAsync("apple", 3);
+            await phone.SetQuantityAsync("pear", 2);
+            await phone.RemoveAsync("plum");
+        }
+
+        Assert.Equal(new Dictionary<string, int> { ["apple"] = 3, ["pear"] = 2 }, await laptop.GetItemsAsync());
+    }
+
+    [Fact]
+    public async Task Checkout_keeps_an_item_that_was_changed_concurrently()
+    {
+        await using var kv = new InMemoryAkkaKv();
+        var laptop = new Cart(kv, "ada");
+        await laptop.SetQuantityAsync("apple", 3);
+        await laptop.SetQuantityAsync("pear", 2);
+
+        await using (var other = kv.Partition())
+        {
+            await new Cart(other, "ada").SetQuantityAsync("pear", 5);
+            Assert.Equal(2, (await laptop.CheckOutAsync()).Count);
+        }
+
+        Assert.Equal(new Dictionary<string, int> { ["pear"] = 5 }, await laptop.GetItemsAsync());
+    }
+
+    [Fact]
+    public async Task Outage_is_reported_to_the_caller()
+    {
+        await using var kv = new InMemoryAkkaKv();
+        kv.FailNext(new NotEnoughReplicas(2, 1));
+
+        await Assert.ThrowsAsync<AkkaKvUnavailableException>(() => new Cart(kv, "ada").SetQuantityAsync("apple", 1));
     }
 }

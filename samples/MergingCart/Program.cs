@@ -1,17 +1,12 @@
-using System.Collections.Immutable;
 using AkkaKv;
 
 await using var kv = AkkaKvCluster.Connect(args is [var address] ? address : "http://127.0.0.1:8081");
-// Neither concurrent update is lost, even if they are made on different sides of a network partition.
-await Task.WhenAll(
-    kv.UpdateAsync<Cart>("cart/7", cart => (cart ?? new([])).Add("apple")),
-    kv.UpdateAsync<Cart>("cart/7", cart => (cart ?? new([])).Add("pear")));
-Console.WriteLine(string.Join(", ", (await kv.GetAsync<Cart>("cart/7"))!.Items));
+var cart = new Cart(kv, "ada");
+await cart.SetQuantityAsync("plum", 1);
 
-record Cart(ImmutableSortedSet<string> Items) : IMergeable<Cart>
-{
-    public Cart Add(string item) => new(Items.Add(item));
+// No concurrent change is lost, even if they are made on different sides of a network partition.
+await Task.WhenAll(cart.SetQuantityAsync("apple", 3), cart.SetQuantityAsync("pear", 2), cart.RemoveAsync("plum"));
 
-    // A union suffices because items are only added. It would bring back an item that one version removed.
-    public Cart Merge(Cart other) => new(Items.Union(other.Items));
-}
+var order = await cart.CheckOutAsync();
+Console.WriteLine($"Ordered {string.Join(", ", order.Select(item => $"{item.Value} x {item.Key}"))}.");
+Console.WriteLine($"{(await cart.GetItemsAsync()).Count} items remain.");

@@ -15,7 +15,7 @@ public sealed class SampleTests(SampleTests.Nodes nodes) : IClassFixture<SampleT
 
     [Theory]
     [InlineData("FirstSteps", "john")]
-    [InlineData("MergingCart", "apple, pear")]
+    [InlineData("MergingCart", "Ordered 3 x apple, 2 x pear.", "0 items remain.")]
     [InlineData("BulkLoad", "3 users stored", "user/ada: User { Name = Ada, City = London }", "user/alan:", "user/grace:")]
     [InlineData("Stock", "Reserved stock for 3 of 5 orders")]
     [InlineData("Lock", "Charged with token 1")]
