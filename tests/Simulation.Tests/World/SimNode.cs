@@ -363,6 +363,7 @@ internal sealed class SimNode : ICoordinatorPort
     {
         if (!Simulation.IsModelled)
         {
+            request = (ClientRequest)Simulation.Alter(this, request);
             Start(null, request, remainingMilliseconds, response => reply(BuggyTokens.Alter(this, call.Key, response)));
             return;
         }

@@ -81,7 +81,7 @@ internal class SimStorage : IStorePort, IStoreObserver
         }
 
         if (Node.Disk.ReadMicroseconds > 0) Node.Disk.Cache!.Clear();
-        request = Asked(request);
+        request = Asked((ReplicaRequest)Simulation.Alter(Node, request));
         var work = new ReplicaWork(0, request, Monotonic.Milliseconds(Node.Time) + remainingMilliseconds)
         {
             RingEpoch = Simulation.Bug == PlantedBug.MoveFenceIgnored ? long.MaxValue : ringEpoch,

@@ -172,6 +172,9 @@ internal sealed class Simulation
 
     public StepInterceptor InterceptStep { get; set; } = (_, request, send) => send(request);
 
+    /// <summary>Observes or alters the requests that replicas receive, and in a run without a model also those of coordinators.</summary>
+    public Func<SimNode, IProtocolMessage, IProtocolMessage> Alter { get; set; } = (_, request) => request;
+
     /// <summary>The ring without its conflict rules, for <see cref="PlantedBug.PolicyForgotten"/>.</summary>
     public Ring RingWithoutPolicies { get; }
 

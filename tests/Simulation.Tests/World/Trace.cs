@@ -28,6 +28,7 @@ internal sealed class Trace
         NotFound none => $"NotFound{(none.Context.IsEmpty ? "" : " with context")}",
         Added added => $"Added {added.Number} {added.Version}",
         Acquired acquired => $"Acquired {acquired.FencingToken} {acquired.Version}",
+        Updated updated => $"Updated {Text(updated.Value)} {updated.Version}",
         WriteDone done => $"{done.GetType().Name} {done.Version}",
         RequestTimeout => "RequestTimeout",
         RequestFailure failure => $"{failure.Error}: {failure.Message}",

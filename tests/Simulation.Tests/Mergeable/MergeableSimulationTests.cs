@@ -1,0 +1,26 @@
+using Xunit.Abstractions;
+
+namespace AkkaKv.Simulation.Tests;
+
+/// <summary><c>AKKAKV_SEEDS=n</c> runs n seeds; <c>AKKAKV_SEED=n</c> runs only seed n and prints its trace.</summary>
+[Trait("Category", "Slow")]
+public sealed class MergeableSimulationTests(ITestOutputHelper output)
+{
+    [Fact]
+    public void Every_addition_should_count_once_until_it_is_removed() => Seeds.Run(
+        output, "mergeable", 100, (seed, trace) => MergeableRun.Run(seed, trace),
+        "addition required", "change rejected", "siblings merged", "duplicate attempts", "concurrent delete", "fallback coordinator",
+        "removal before its addition", "siblings with a pruned actor", "write hedged", "write IDs expired", "partition pulled");
+
+    [Theory]
+    [InlineData(nameof(MergeableBug.DuplicatesNotCanceled), "more than once", 1)]
+    [InlineData(nameof(MergeableBug.WriterReusedAfterRetry), "more than once", 1)]
+    [InlineData(nameof(MergeableBug.RemovalIgnoresContext), "has lost", 1)]
+    [InlineData(nameof(MergeableBug.SiblingsDropped), "has lost", 1)]
+    public void Client_responses_should_reveal(string bug, string symptom, int likelySeed) =>
+        Seeds.Find(output, bug, (likelySeed, likelySeed + 2_000), seed =>
+        {
+            var fault = Xunit.Record.Exception(() => MergeableRun.Run(seed, trace: null, Enum.Parse<MergeableBug>(bug)));
+            if (fault?.Message.Contains(symptom, StringComparison.Ordinal) == true) throw fault;
+        });
+}
