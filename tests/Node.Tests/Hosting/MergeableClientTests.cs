@@ -55,6 +55,8 @@ public sealed class MergeableClientTests(StrongKeyCluster cluster) : IClassFixtu
 
         Assert.All([write, read], error => Assert.Equal(UnfitValueReason.WrongType, Assert.IsType<UnfitValue>(error.Failure).Reason));
         Assert.Equal(3, await kv.GetCounterAsync(key));
+        var isRecorded = prefix.StartsWith("strong/", StringComparison.Ordinal) || client == "memory";
+        Assert.Equal(isRecorded ? AttemptOutcome.Final : AttemptOutcome.NotApplied, write.Failure.Outcome);
     }
 
     [Theory]

@@ -46,6 +46,9 @@ public sealed record UnfitValue(UnfitValueReason Reason) : RequestFailure
     /// <summary>Names the key, if the request had several; otherwise empty.</summary>
     internal string Subject { get; init; } = "";
 
+    /// <summary>True if one replica of an ordinary key rejected the attempt. Another replica may have applied an earlier one.</summary>
+    internal bool IsFromOneReplica { get; init; }
+
     /// <inheritdoc/>
     public override string Message => (Subject.Length > 0 ? $"Cannot add to {Subject}. " : "") + Reason switch
     {

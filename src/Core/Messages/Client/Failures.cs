@@ -32,7 +32,7 @@ public abstract record RequestFailure : ClientReply
 
     /// <summary>What this response to a write proves.</summary>
     internal AttemptOutcome Outcome => this is RequestTimeout ? AttemptOutcome.Unknown
-        : IsRecorded || this is LeaseHeld or UnfitValue ? AttemptOutcome.Final
+        : IsRecorded || this is LeaseHeld or UnfitValue { IsFromOneReplica: false } ? AttemptOutcome.Final
         : AttemptOutcome.NotApplied;
 
     /// <summary>Formats with the invariant culture, so that numbers look the same on every machine.</summary>

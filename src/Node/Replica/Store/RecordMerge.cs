@@ -156,6 +156,7 @@ internal sealed class RecordMerge
             IsSettled = terms.IsSettled,
         };
         var outcome = write.Apply(stored);
+        if (outcome.Failure is UnfitValue unfit) return new WriteOutcome(null, false) { Failure = unfit with { IsFromOneReplica = true } };
         if (outcome.Failure is not null) return new WriteOutcome(null, false) { Failure = outcome.Failure };
 
         written = written with { Value = outcome.State, ExpiresAtUnixMilliseconds = outcome.ExpiresAtUnixMilliseconds };
