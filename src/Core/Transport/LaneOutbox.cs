@@ -307,7 +307,7 @@ public sealed class LaneOutbox
         _isWithdrawn = null;
     }
 
-    private static bool IsWrite(MessageKind kind) => kind is MessageKind.Put or MessageKind.Delete;
+    private static bool IsWrite(MessageKind kind) => kind is MessageKind.Put or MessageKind.Delete or MessageKind.MergeableUpdate;
 
     private static bool IsBulk(MessageKind kind) => kind is
         (>= MessageKind.TreeQuery and <= MessageKind.EntriesWanted)

@@ -113,7 +113,6 @@ internal sealed class ActorRequest
     {
         MultiGet reads => IsComplete(reads.Gets),
         MultiPut writes => IsComplete(writes.Writes),
-        UpdateMap map => IsComplete(map.Put),
         Transact transaction => IsComplete(transaction.Conditions) && IsComplete(transaction.Operations),
         _ => true,
     };

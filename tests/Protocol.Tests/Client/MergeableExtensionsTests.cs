@@ -96,6 +96,10 @@ public sealed class MergeableExtensionsTests
     }
 
     [Fact]
+    public void Null_field_should_be_rejected_before_it_reaches_an_actor() =>
+        Assert.Throws<ArgumentNullException>(() => new UpdateMap("map") { Put = [null!] });
+
+    [Fact]
     public async Task Unreadable_field_should_be_named()
     {
         await using var kv = new InMemoryAkkaKv();

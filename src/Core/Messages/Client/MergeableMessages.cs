@@ -98,7 +98,7 @@ public sealed record UpdateMap : MergeableUpdate
     }
 
     /// <summary>The fields to set, after the removals. If a name occurs twice, the last one counts.</summary>
-    public ImmutableArray<MapField> Put { get; init => field = value.IsDefault ? [] : value; } = [];
+    public ImmutableArray<MapField> Put { get; init => field = Checked(value); } = [];
 
     /// <summary>The names of the fields to remove. Those that the map lacks are ignored.</summary>
     public ImmutableArray<string> Remove { get; init => field = UnicodeText.Checked(value, "field name"); } = [];
@@ -108,6 +108,13 @@ public sealed record UpdateMap : MergeableUpdate
     internal override ImmutableArray<string> Removals => Remove;
 
     internal override long Bytes => Put.Sum(put => UnicodeText.BytesOf([put.Name]) + put.Json.Length) + UnicodeText.BytesOf(Remove);
+
+    private static ImmutableArray<MapField> Checked(ImmutableArray<MapField> fields)
+    {
+        if (fields.IsDefault) return [];
+        foreach (var put in fields) ArgumentNullException.ThrowIfNull(put, nameof(fields));
+        return fields;
+    }
 }
 
 /// <summary>A field of a map.</summary>

@@ -45,6 +45,7 @@ public abstract record MultiRequest : IClientRequest
     internal static long BytesOf(ClientRequest request) => EntryBytes + request.Key.Length + request.Context.Length + request switch
     {
         Put put => (long)put.Value.Length + 4 * put.ContentType.Length + 4 * put.Condition.Text.Length,
+        MergeableUpdate update => update.Bytes,
         WriteRequest write => 4 * write.Condition.Text.Length,
         _ => 0,
     };
