@@ -16,7 +16,10 @@ internal static class SalvageComparison
     public static string Compare(Record salvaged, Record? stored, ConflictPolicy policy)
     {
         if (stored is null) return SalvageResponse.Uncertain;
-        var missed = Record.Merge(stored, salvaged).Resolve(policy).Versions.Where(version => !stored.Vector.Covers(version.Dot)).ToList();
+        var merged = Record.Merge(stored, salvaged).Resolve(policy);
+        // A counter, set or map is shown with the dot of its latest sibling, but the other siblings contribute to it too.
+        var writes = merged.Versions.Any(MergeableVersions.IsMergeable) ? merged.Siblings : merged.Versions;
+        var missed = writes.Where(version => !stored.Vector.Covers(version.Dot)).ToList();
         if (missed.Count == 0) return SalvageResponse.Current;
 
         // A purge closes the dot epochs of the records that it removes, so a key that is created again has only new actors.

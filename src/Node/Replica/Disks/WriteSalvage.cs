@@ -62,9 +62,16 @@ public static class WriteSalvage
         from store in stores
         from row in store.Scan(default, RowKey.End)
         where RowKey.IsRecord(row.Key.Span) && !RegisterCodec.IsRegister(row.Value)
-        from version in RecordCodec.Decode(row.Value).Versions
+        from version in VersionsOf(RecordCodec.Decode(row.Value))
         where version.Dot.Actor.Replica == node && version.DroppedValueHash is null
         select (RowKey.KeyOf(row.Key), version, row.Value);
+
+    /// <summary>Attributes a merged counter, set or map to each of the writes that contribute to it.</summary>
+    private static IEnumerable<Sibling> VersionsOf(Record record) => record.Versions.SelectMany(version =>
+        MergeableVersions.IsMergeable(version)
+            ? record.Siblings.Where(sibling => sibling.ContentType == version.ContentType)
+                .Select(sibling => version with { Dot = sibling.Dot, Timestamp = sibling.Timestamp })
+            : [version]);
 
     private static SalvagedWrite Describe(ReadOnlyMemory<byte> key, Sibling version) => new(
         key,

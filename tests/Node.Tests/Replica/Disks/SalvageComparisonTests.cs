@@ -34,6 +34,19 @@ public sealed class SalvageComparisonTests
         Assert.Equal(expected, Compare(Write(Common, Member, time), ConflictPolicy.LastWriteWins));
 
     [Fact]
+    public void Counter_that_is_merged_with_a_later_one_should_be_missed()
+    {
+        var salvaged = Write(Common, Replaced, time: 20, MergeableContentTypes.Counter);
+        var stored = Write(Common, Member, time: 25, MergeableContentTypes.Counter);
+
+        foreach (var policy in new[] { ConflictPolicy.Siblings, ConflictPolicy.LastWriteWins })
+        {
+            Assert.Equal(SalvageResponse.Missed, SalvageComparison.Compare(salvaged, stored, policy));
+            Assert.Equal(SalvageResponse.Current, SalvageComparison.Compare(salvaged, Record.Merge(stored, salvaged), policy));
+        }
+    }
+
+    [Fact]
     public void Key_that_may_have_been_purged_should_be_uncertain()
     {
         Assert.Equal(SalvageResponse.Uncertain, Compare(null));
@@ -51,7 +64,7 @@ public sealed class SalvageComparisonTests
     private static string Compare(Record? stored, ConflictPolicy policy = ConflictPolicy.Siblings) =>
         SalvageComparison.Compare(Salvaged, stored, policy);
 
-    private static Record Write(Record? seen, VersionActor actor, long time)
+    private static Record Write(Record? seen, VersionActor actor, long time, string contentType = "")
     {
         var past = seen?.Vector ?? VersionVector.Empty;
         var version = new Sibling
@@ -59,6 +72,8 @@ public sealed class SalvageComparisonTests
             Dot = new Dot(actor, past.CounterOf(actor) + 1),
             WriteId = new WriteId(Guid.NewGuid(), 1),
             Timestamp = HybridTimestamp.Of(time),
+            Value = "1"u8.ToArray(),
+            ContentType = contentType,
         };
         return Record.Write(seen, past, version);
     }
