@@ -29,7 +29,7 @@ public sealed class ReleasedNodesTests
     [ReleaseTheory]
     [InlineData(ReleasedBuild.Fourth, false)]
     [InlineData(ReleasedBuild.Fifth, false)]
-    [InlineData(ReleasedBuild.Sixth, true)]
+    [InlineData(ReleasedBuild.Sixth, false)]
     public async Task New_cluster_should_start_finalized_only_if_all_nodes_have_the_latest_upgrade_level(string release, bool isFinalized)
     {
         await using var cluster = await ProcessCluster.StartReleasedAsync(release, "akkakv.cluster.partitions = 16", upgraded: 2);
@@ -46,7 +46,6 @@ public sealed class ReleasedNodesTests
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(20) };
         var isBeforeUsersAndWatches = release is ReleasedBuild.First or ReleasedBuild.Second;
         var hasUpgradeLevel = release is ReleasedBuild.Fifth or ReleasedBuild.Sixth;
-        var hasLatestUpgradeLevel = release is ReleasedBuild.Sixth;
         var written = new Dictionary<string, string>();
         await WriteEverywhereAsync("released");
         await PutAsync("kv/siblings?value=one", await ContextOfAsync("released-0"), HttpStatusCode.BadRequest);
@@ -93,8 +92,8 @@ public sealed class ReleasedNodesTests
         await WeighAsync(planner: 2, "n1", 1);
         await WriteEverywhereAsync("moved-by-released");
         await VerifyKeysAsync();
-        if (hasLatestUpgradeLevel) await UpgradeShouldBeFinalizedAsync(node: 0);
-        else await FinalizationShouldFailAsync(node: 0, "n2 runs an earlier release");
+        await FinalizationShouldFailAsync(node: 0, "n2 runs an earlier release");
+        Assert.Contains("akkakv cluster finalize", (await RunAsync(0, "update", "visits", "--add", "1")).Error, StringComparison.Ordinal);
         if (!hasUpgradeLevel) await FinalizationShouldFailAsync(node: 2, "runs an earlier release");
 
         await cluster.UpgradeAsync(2);
@@ -111,8 +110,8 @@ public sealed class ReleasedNodesTests
         Assert.Equal("released from n0", await client.GetAsync("released-0"));
         await using var commandLine = AkkaKvProcess.StartBuild(await ReleasedBuild.ProgramAsync(release), ["status", .. cluster.ServerOptions]);
         Assert.Equal(0, await commandLine.WaitForExitAsync(Limit));
-        if (hasLatestUpgradeLevel) await FinalizationShouldAllowARollbackAsync();
-        else await FinalizationShouldRuleOutARollbackAsync();
+        await FinalizationShouldRuleOutARollbackAsync();
+        await ReleasedClientShouldReadACounterAsync();
         await EnforcedAccessShouldFailClearlyAsync();
 
         Task<Cli.Tests.CliRun> RunAsync(int node, params string[] arguments) =>
@@ -131,22 +130,29 @@ public sealed class ReleasedNodesTests
             Assert.Contains("is finalized", (await RunAsync(node, "cluster", "finalize")).Text, StringComparison.Ordinal);
         }
 
-        async Task FinalizationShouldAllowARollbackAsync()
+        async Task ReleasedClientShouldReadACounterAsync()
         {
-            await UpgradeShouldBeFinalizedAsync(node: 2);
-            await cluster.StopAsync(2);
-            await cluster.UseReleaseAsync(2, release);
-            await cluster.StartAsync(2);
-            await cluster.UntilReadyAsync(0, 1, 2);
-            await VerifyKeysAsync();
-            await cluster.UpgradeAsync(2);
-            await cluster.UntilReadyAsync(0, 1, 2);
+            for (var node = 0; node < Nodes; node++)
+            {
+                await Eventually.HoldsAsync(
+                    Limit, async () => !(await RunAsync(node, "status")).Text.Contains("finalized", StringComparison.Ordinal),
+                    $"n{node} has the finalized ring");
+            }
+
+            for (var node = 0; node < Nodes; node++)
+                Assert.Equal(Cli.ExitCode.Success, (await RunAsync(node, "update", "visits", "--add", "5", "-w", "all")).ExitCode);
+            Assert.Equal("15", await client.GetAsync("visits"));
         }
 
         async Task FinalizationShouldRuleOutARollbackAsync()
         {
-            var waiting = hasUpgradeLevel ? "Sending and logging only the new value" : "Revocation of client certificates";
-            Assert.Contains($"Waiting: {waiting}", (await RunAsync(0, "status")).Text, StringComparison.Ordinal);
+            var waiting = release switch
+            {
+                ReleasedBuild.Sixth => Node.GatedFeature.MergeableValues,
+                ReleasedBuild.Fifth => Node.GatedFeature.SiblingDeltas,
+                _ => Node.GatedFeature.CertificateRevocation,
+            };
+            Assert.Contains($"Waiting: {waiting.Description}", (await RunAsync(0, "status")).Text, StringComparison.Ordinal);
             await Eventually.HoldsAsync(
                 Limit, async () => (await RunAsync(2, "cluster", "finalize")).ExitCode == Cli.ExitCode.Success, "the upgrade is finalized");
             await UpgradeShouldBeFinalizedAsync(node: 2);
@@ -157,7 +163,7 @@ public sealed class ReleasedNodesTests
             await cluster.UseReleaseAsync(2, release);
             cluster.Begin(2);
             Assert.NotEqual(0, await cluster[2].WaitForExitAsync(Limit));
-            Assert.Matches("101, (which this release does not support|a feature that this release does not know)", cluster[2].Log);
+            Assert.Matches("102, (which this release does not support|a feature that this release does not know)", cluster[2].Log);
             cluster.UseCurrentBuild(2);
             await cluster.StartAsync(2);
             await cluster.UntilReadyAsync(0, 1, 2);
