@@ -50,6 +50,7 @@ internal static class CliApplication
         PutCommand.Create(terminal),
         GetCommand.Create(terminal),
         DeleteCommand.Create(terminal),
+        UpdateCommand.Create(terminal),
         AddCommand.Create(terminal),
         TransactionCommand.Create(terminal),
         LockCommand.Create(terminal),

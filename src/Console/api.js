@@ -162,6 +162,12 @@ export async function write(key, value, { context, ifMatch, contentType, ttl }) 
   return response.headers.get('X-AkkaKv-Version');
 }
 
+/** Changes a counter, set or map. The body is JSON text. */
+export function update(key, body, { context, ttl }) {
+  const headers = { 'Content-Type': 'application/json', ...context && { 'X-AkkaKv-Context': context } };
+  return send('POST', 'kv:update', { query: { key: encoded(key), ttl }, headers, body });
+}
+
 export const remove = (key, { context }) =>
   send('DELETE', 'kv', { query: { key: encoded(key) }, headers: context ? { 'X-AkkaKv-Context': context } : {} });
 

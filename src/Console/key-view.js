@@ -10,6 +10,7 @@ import { checkJson } from './json-text.js';
 import { KeyWatch } from './key-watch.js';
 import { downMembers, live } from './live.js';
 import { MergeView } from './merge-view.js';
+import { emptyUpdate, mergeableFacts, mergeableOf, MergeableView } from './mergeable-view.js';
 import { RingView } from './ring-view.js';
 import { policyLabel } from './rules.js';
 import { secondsUntil, TtlForm } from './ttl-form.js';
@@ -48,6 +49,7 @@ export class KeyView {
   #obstacle = '';
   #canExplain = !live.identity.isKeysOnly;
   #ringView = null;
+  #mergeableView = null;
   #title = h('h1', { class: 'mono' });
   #actions = h('div', { class: 'row' });
   #error = h('p', { class: 'bad', role: 'alert' });
@@ -139,7 +141,9 @@ export class KeyView {
     show(this.#outdated);
     if (!keepsError) show(this.#error);
     if (!this.#hasPlainValue) this.#ttlForm.close();
+    const mergeable = mergeableOf(versions[0]);
     if (versions.length > 1) this.#merge();
+    else if (mergeable) this.#showMergeable(mergeable);
     else if (summaryOf(versions[0])) this.#showCollection();
     else if (!this.#isLock && (drafts.has(api.idOf(this.#key)) || versions.length === 0)) this.#edit();
     else this.#showValue();
@@ -166,6 +170,28 @@ export class KeyView {
       this.#facts(version));
   }
 
+  #showMergeable(value) {
+    const { versions: [version], context } = this.#found;
+    const editTtl = () => this.#ttlForm.open(this.#shown.versions[0], { canRemove: false });
+    this.#showActions('mergeable', guardedWrite(this.#key, h('div', { class: 'row' },
+      h('button', { type: 'button', onclick: editTtl }, 'Edit TTL'),
+      h('button', { type: 'button', onclick: () => this.#delete() }, 'Delete'))));
+    if (this.#mergeableView?.type !== value.type) {
+      this.#mergeableView = new MergeableView(this.#key, value.type, describe => this.#update(describe));
+    }
+
+    this.#mergeableView.draw(value, context, this.#facts(version, mergeableFacts(value)));
+    if (!this.#body.contains(this.#mergeableView.element)) show(this.#body, this.#mergeableView.element);
+  }
+
+  #update(describe) {
+    return this.#change(async () => {
+      const [body, message, context] = describe();
+      await api.update(this.#key, body, { context });
+      return message;
+    });
+  }
+
   #showValue() {
     const [version] = this.#found.versions;
     const text = readable(version);
@@ -189,12 +215,13 @@ export class KeyView {
       this.#facts(version));
   }
 
-  #facts(version) {
+  #facts(version, typeFacts = []) {
     const at = writtenAt(version.version, this.#explained);
     const summary = summaryOf(version);
     const facts = [
       ['Version', h('span', { class: 'mono' }, version.version)],
       this.#explained && ['Consistency', policyLabel(this.#explained.conflicts)],
+      ...typeFacts,
       ...summary ? summaryFacts(summary) : [['Content type', version.contentType || 'not set'], ['Size', bytes(bytesOf(version).length)]],
       at && ['Written', `${time(at)} UTC`],
       version.expiresAt && ['Expires', `${time(version.expiresAt)} UTC`],
@@ -242,12 +269,14 @@ export class KeyView {
     this.#draw();
   }
 
-  /** Writes the displayed value again with another TTL, on the condition that it is still the current one. */
+  /** Writes the displayed value again with another TTL, if it is still the current one. A counter, set or map gets an empty update. */
   #setTtl(ttl) {
     const { versions: [version], etag } = this.#shown;
+    const mergeable = mergeableOf(version);
     return this.#change(async () => {
       try {
-        await api.write(this.#key, bytesOf(version), { ifMatch: etag, contentType: version.contentType, ttl });
+        if (mergeable && ttl !== null) await api.update(this.#key, emptyUpdate(mergeable), { ttl });
+        else await api.write(this.#key, bytesOf(version), { ifMatch: etag, contentType: version.contentType, ttl });
       } catch (error) {
         if (error.status !== 412) throw error;
         throw new Error('The TTL was not changed, because the key has just changed. Check its current value and try again.');
@@ -295,7 +324,7 @@ export class KeyView {
     });
   }
 
-  /** Applies a change with the buttons disabled, then reloads the key to pick up concurrent writes. */
+  /** Applies a change with the buttons disabled, then reloads the key to pick up concurrent writes. Resolves to true on success. */
   async #change(make) {
     const buttons = [...this.element.querySelectorAll('button')].filter(button => !button.disabled);
     for (const button of buttons) button.disabled = true;
@@ -303,11 +332,13 @@ export class KeyView {
     try {
       announce(await make());
       await this.#load();
+      return true;
     } catch (error) {
       if (this.#isEditing) this.#showIfOutdated();
       else await this.#load();
       const hasNoResponse = error instanceof api.NoResponseError;
       show(this.#error, hasNoResponse ? 'No response. The change may have been applied; reload the key before retrying.' : error.message);
+      return false;
     } finally {
       this.#isSaving = false;
       for (const button of buttons) button.disabled = false;

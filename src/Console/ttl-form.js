@@ -19,7 +19,7 @@ export class TtlForm {
     [this.#key, this.#onSave] = [key, onSave];
   }
 
-  open({ ttl }) {
+  open({ ttl }, { canRemove = true } = {}) {
     const value = ttl === undefined ? '' : Math.min(LONGEST, Math.ceil(ttl));
     const seconds = h('input', { type: 'number', min: 0.001, max: LONGEST, step: 0.001, required: true, value });
     const onsubmit = event => {
@@ -29,7 +29,7 @@ export class TtlForm {
     show(this.element, h('form', { class: 'ttl', onsubmit }, guardedWrite(this.#key, h('div', { class: 'row' },
       h('label', { class: 'row' }, 'TTL in seconds', seconds),
       h('button', { class: 'main' }, 'Set TTL'),
-      h('button', { type: 'button', onclick: () => this.#onSave(null) }, 'Never expire'),
+      canRemove && h('button', { type: 'button', onclick: () => this.#onSave(null) }, 'Never expire'),
       h('button', { type: 'button', onclick: () => this.close() }, 'Cancel')))));
     seconds.focus();
     seconds.select();

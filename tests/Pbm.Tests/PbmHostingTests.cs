@@ -64,7 +64,7 @@ public sealed class PbmHostingTests(PbmNode pbm) : IClassFixture<PbmNode>
         Assert.True(Host.IsStarted);
         Assert.Equal(["cluster", "cluster-sharding", "kv"], Host.Palettes.Keys.Order());
         Assert.Equal(
-            ["get", "put", "delete", "explain", "ring", "hints", "repair", "compact", "compaction"],
+            ["get", "put", "update", "delete", "explain", "ring", "hints", "repair", "compact", "compaction"],
             Host.Palettes["kv"].Palette.Commands.Select(command => command.Name));
         Assert.Equal("127.0.0.1", pbm.ActorSystem.Settings.Config.GetString("petabridge.cmd.host"));
         Assert.Equal(9111, pbm.ActorSystem.Settings.Config.GetInt("petabridge.cmd.port"));
@@ -78,6 +78,13 @@ public sealed class PbmHostingTests(PbmNode pbm) : IClassFixture<PbmNode>
         Assert.Equal(["[n1,1] john"], await LinesAsync("get", ("-k", "name")));
         Assert.Equal(["[n1,2]"], await LinesAsync("delete", ("-k", "name")));
         Assert.Equal(["not found"], await LinesAsync("get", ("-k", "name")));
+    }
+
+    [Fact]
+    public async Task Kv_should_update_a_counter()
+    {
+        Assert.Equal(["[n1,1] 5"], await LinesAsync("update", ("-k", "visits"), ("-v", """{"counter":{"add":5}}""")));
+        Assert.Equal(["[n1,1] 5"], await LinesAsync("get", ("-k", "visits")));
     }
 
     [Fact]

@@ -43,8 +43,9 @@ internal static class HelpPages
         var width = commands.Max(command => Synopsis(command).Length);
         terminal.WriteLine($"{group.Description}\nUsage: {path} <command> [options]");
         foreach (var command in commands) terminal.WriteLine($"  {Synopsis(command).PadRight(width)}  {Summary(command)}");
-        terminal.WriteLine($"\nRun `{path} <command> --help` for details and options.");
-        if (group is RootCommand) terminal.WriteLine($"See also `akkakv help {ExitCodesTopic}` and `akkakv --version`.");
+        terminal.WriteLine(group is RootCommand
+            ? $"\nSee `akkakv <command> --help`, `akkakv help {ExitCodesTopic}` and `akkakv --version`."
+            : $"\nRun `{path} <command> --help` for details and options.");
     }
 
     private static string Synopsis(Command command) =>

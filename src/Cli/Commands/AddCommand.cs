@@ -7,7 +7,8 @@ namespace AkkaKv.Cli;
 internal static class AddCommand
 {
     private const string Description =
-        "Add to a counter and print the result. A missing key counts as 0. The key must be strong: `akkakv cluster rule PREFIX strong`.";
+        "Add to a strong counter and print the result. A missing key counts as 0. The key must be strong: "
+        + "`akkakv cluster rule PREFIX strong`. For a counter on any key, use `akkakv update KEY --add N`.";
 
     public static Command Create(Terminal terminal)
     {

@@ -72,7 +72,7 @@ internal static class ExplainCommand
 
     private static string Version(SiblingInfo sibling)
     {
-        var what = sibling.Kind == "value" ? $"value of {Units.Bytes(sibling.Bytes)}" : sibling.Kind;
+        var what = sibling.Kind == "value" ? $"{sibling.Type ?? "value"} of {Units.Bytes(sibling.Bytes)}" : sibling.Kind;
         var expiry = sibling.ExpiresAt is { } end ? $", expires {Units.Moment(end)}" : "";
         return $"{sibling.Dot} {what}, {Units.Moment(sibling.WrittenAt)}{expiry}";
     }

@@ -4,6 +4,9 @@ namespace AkkaKv.Cli;
 /// <summary>Prints the result of a put or delete.</summary>
 internal static class WriteReport
 {
+    public const string RemoteWarning =
+        "Another data center stored this write, because the local owners could not. Local reads may miss it for now.";
+
     /// <param name="response">The server's response.</param>
     /// <param name="conditions">The conditions of the write.</param>
     /// <param name="terminal">The streams of the process.</param>
@@ -35,7 +38,7 @@ internal static class WriteReport
         if (response.Siblings > 0)
             terminal.Error.WriteLine($"the key now has {response.Siblings} concurrent versions; use get to read and merge them");
         if (response.IsRemote)
-            terminal.Warn("Another data center stored this write, because the local owners could not. Local reads may miss it for now.");
+            terminal.Warn(RemoteWarning);
     }
 
     private static void PrintJson(KvResponse response, Terminal terminal, byte[]? key) => terminal.WriteJsonLine(writer =>

@@ -94,6 +94,18 @@ internal sealed record KvRequest
         TakesTimeout = true,
     };
 
+    /// <summary>Changes a counter, set or map.</summary>
+    public static KvRequest Update(ReadOnlySpan<byte> key, byte[] json, string? quorum, string? context, TimeSpan? timeToLive) => new()
+    {
+        Method = HttpMethod.Post,
+        Target = TargetOf("/kv:update", key, ("w", quorum), ("ttl", SecondsOf(timeToLive))),
+        Body = json,
+        ContentType = "application/json",
+        WriteId = WriteIds.NextStamp(),
+        TakesTimeout = true,
+        Headers = context is null ? [] : [(HeaderNames.Context, context)],
+    };
+
     /// <summary>Reads parts of a Redis collection. The fields of a hash come with their sequence numbers, if the node can.</summary>
     public static KvRequest ReadElements(ReadOnlySpan<byte> key, string? cursor) => new()
     {

@@ -58,6 +58,7 @@ namespace AkkaKv.Node;
 [JsonSerializable(typeof(SalvageResponse))]
 [JsonSerializable(typeof(ShortRingResponse))]
 [JsonSerializable(typeof(SlowLogResponse))]
+[JsonSerializable(typeof(UpdateBody))]
 [JsonSerializable(typeof(UpgradeStatus))]
 [JsonSerializable(typeof(UsersResponse))]
 [JsonSerializable(typeof(WatchEventResponse))]

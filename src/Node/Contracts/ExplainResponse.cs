@@ -87,6 +87,9 @@ internal sealed record SiblingInfo
     [Description("value, delete or expired.")]
     public string Kind { get; set; } = "";
 
+    [Description("counter, set or map, if the value is mergeable. Reads merge the siblings of one type.")]
+    public string? Type { get; set; }
+
     public long Bytes { get; set; }
 
     [JsonConverter(typeof(UtcMillisecondsConverter))]

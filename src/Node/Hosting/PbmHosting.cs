@@ -40,6 +40,11 @@ internal static class PbmHosting
             .WithArgument(value => value.WithName("value").WithDescription("The value, as text.").IsMandatory(true).WithSwitch("-v"))
             .Build();
 
+        public static readonly CommandDefinition Update = WithKey("update", "Change a counter, set or map.")
+            .WithArgument(change => change.WithName("value").WithDescription("""The change as JSON, such as {"counter":{"add":1}}.""")
+                .IsMandatory(true).WithSwitch("-v"))
+            .Build();
+
         public static readonly CommandDefinition Delete = WithKey("delete", "Remove a value.").Build();
 
         public static readonly CommandDefinition Explain = WithKey("explain", "Show a key's replicas and the version on each.").Build();
@@ -54,7 +59,8 @@ internal static class PbmHosting
 
         public static readonly CommandDefinition Compaction = Plain("compaction", "Show the progress of the latest 'compact'.");
 
-        public static CommandPalette Commands { get; } = new("kv", [Get, Put, Delete, Explain, Ring, Hints, Repair, Compact, Compaction]);
+        public static CommandPalette Commands { get; } =
+            new("kv", [Get, Put, Update, Delete, Explain, Ring, Hints, Repair, Compact, Compaction]);
 
         public override Props HandlerProps { get; } = Props.Create(() => new KvHandlerActor(node));
 
@@ -80,6 +86,8 @@ internal static class PbmHosting
             Process(KvPalette.Get.Name, (_, arguments) => Respond(() => AskAsync(new Get(Key(arguments.ArgumentValues("key"))))));
             Process(KvPalette.Put.Name, (_, arguments) =>
                 Respond(() => AskAsync(new Put(Key(arguments.ArgumentValues("key")), Value(arguments.ArgumentValues("value"))))));
+            Process(KvPalette.Update.Name, (_, arguments) => Respond(
+                () => AskAsync(UpdateParser.Parse(Key(arguments.ArgumentValues("key")), Value(arguments.ArgumentValues("value"))))));
             Process(KvPalette.Delete.Name, (_, arguments) => Respond(() => AskAsync(new Delete(Key(arguments.ArgumentValues("key"))))));
             Process(KvPalette.Explain.Name, (_, arguments) => Respond(() => ExplainAsync(Key(arguments.ArgumentValues("key")))));
             Process(KvPalette.Ring.Name, (_, _) => Respond(() => Task.FromResult(Members())));
@@ -97,6 +105,7 @@ internal static class PbmHosting
             await _node.Traffic.Router.AskAsync(request, _node.Context.Settings.RequestTimeout).ConfigureAwait(false) switch
             {
                 Found found => found.Versions.Select(version => $"{version.Version} {Encoding.UTF8.GetString(version.Value.Span)}"),
+                Updated updated => [$"{updated.Version} {Encoding.UTF8.GetString(updated.Value.Span)}"],
                 WriteDone done => [done.Version],
                 NotFound => ["not found"],
                 RequestFailure failure => throw new InvalidOperationException(failure.Message),

@@ -181,7 +181,8 @@ internal sealed class CoordinatorActor : ActorBase, ICoordinatorPort
         Get or Reserve or ReadKey or ReadKeys or AgreedRead => RequestKind.Get,
         Put or StageIntent or ResolveIntent or StepVector => RequestKind.Put,
         Delete => RequestKind.Delete,
-        Add or MergeableUpdate => RequestKind.Add,
+        Add => RequestKind.Add,
+        MergeableUpdate => RequestKind.Update,
         Acquire or Release => RequestKind.Lease,
         _ => RequestKind.Scan,
     };

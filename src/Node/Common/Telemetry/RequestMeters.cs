@@ -17,6 +17,8 @@ internal enum RequestKind
     Add,
 
     Lease,
+
+    Update,
 }
 
 /// <summary>Measures request latency at the coordinator. It runs for every request, so it does not allocate.</summary>

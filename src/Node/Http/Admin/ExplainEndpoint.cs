@@ -99,6 +99,7 @@ internal static class ExplainEndpoint
                 {
                     Dot = VersionVector.Of(new VectorEntry(sibling.Dot.Actor, sibling.Dot.Counter)).ToString(ring.NameOf),
                     Kind = sibling.IsTombstone ? "delete" : sibling.IsDeletedAt(now) ? "expired" : "value",
+                    Type = MergeableTypes.Of(sibling.ContentType)?.ToString().ToLowerInvariant(),
                     Bytes = sibling.Value.Length,
                     WrittenAt = ApiJson.TimeOf(sibling.Timestamp.UnixMilliseconds),
                     ExpiresAt = sibling.ExpiresAtUnixMilliseconds is { } end ? ApiJson.TimeOf(end) : null,

@@ -57,6 +57,8 @@ internal static class KeyDocumentation
     public static readonly ApiParameter Remote =
         new("X-AkkaKv-Remote", "True if another data center served the request, because the local owners could not.");
 
+    public static readonly ApiParameter Warning = new("X-AkkaKv-Warning", "A warning, for example that the key has many siblings.");
+
     public static readonly ApiParameter[] ReadHeaders =
     [
         .. VersionHeaders,
@@ -86,7 +88,7 @@ internal static class KeyDocumentation
         [
             .. VersionHeaders,
             Remote,
-            new("X-AkkaKv-Warning", "A warning, for example that the key has many siblings."),
+            Warning,
             new("X-AkkaKv-Unseen-Replaced", "The number of siblings that a write without a context replaced."),
             new("X-AkkaKv-Siblings", "The number of concurrent versions after the write, if there are several."),
         ],

@@ -29,6 +29,7 @@ internal sealed class KvRequest
     private static readonly string[] DeleteParameters = ["key", "w", "strict", "timeout", "version", "replicas"];
     private static readonly string[] GetParameters = ["key", "r", "timeout", "strict", "replicas"];
     private static readonly string[] AddParameters = ["key", "by", "ttl", "timeout", "version"];
+    private static readonly string[] UpdateParameters = ["key", "w", "strict", "timeout", "replicas", "ttl"];
     private static readonly string[] AcquireParameters = ["key", "ttl", "holder", "token", "name", "wait", "timeout"];
     private static readonly string[] ReleaseParameters = ["key", "holder", "timeout"];
     private static readonly string[] WatchParameters = ["key", "prefix", "existing", "values", "resume"];
@@ -52,6 +53,7 @@ internal sealed class KvRequest
             : HttpMethods.IsPost(http.Method) ? path switch
             {
                 "/kv:add" => AddParameters,
+                UpdateEndpoint.Path => UpdateParameters,
                 "/kv:acquire" => AcquireParameters,
                 TransactionEndpoint.Path => ["timeout"],
                 _ => ReleaseParameters,
@@ -169,6 +171,33 @@ internal sealed class KvRequest
             WriteId = WriteIdOf(),
             Condition = Condition(),
             TimeToLive = TimeToLive(),
+        };
+    }
+
+    /// <summary>Reads an update of a counter, set or map.</summary>
+    public async ValueTask<MergeableUpdate> ReadUpdateAsync(int valueBytesLimit)
+    {
+        var key = RequiredKey();
+        var limit = UpdateParser.BodyLimit(valueBytesLimit);
+        var body = await RequestBody.ReadAsync(_http, limit, static (bytes, most) => new RequestTooLarge(bytes, most))
+            .ConfigureAwait(false);
+        var update = UpdateParser.Parse(key, body) with
+        {
+            Timeout = Timeout,
+            Context = Context,
+            W = Level("w"),
+            IsStrict = Flag("strict"),
+            WantsReplicas = Flag("replicas"),
+            WriteId = WriteIdOf(),
+            Condition = Condition(),
+            TimeToLive = TimeToLive(),
+        };
+        // A client with an empty context has seen nothing, whereas a message without a context removes whatever it finds.
+        return update switch
+        {
+            UpdateSet set when HasEmptyContext => set with { Remove = [] },
+            UpdateMap map when HasEmptyContext => map with { Remove = [] },
+            _ => update,
         };
     }
 

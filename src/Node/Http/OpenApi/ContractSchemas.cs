@@ -35,8 +35,9 @@ internal static class ContractSchemas
     /// <summary>Does the same for optional objects, which ASP.NET Core wraps in a union with <c>null</c> after transformers run.</summary>
     public static void UnwrapOptionalObjects(OpenApiDocument document)
     {
-        foreach (var properties in document.Components!.Schemas!.Values.Select(schema => schema.Properties!))
+        foreach (var schema in document.Components!.Schemas!.Values)
         {
+            if (schema.Properties is not { } properties) continue;
             foreach (var (name, property) in properties.ToList())
             {
                 if (property.OneOf is [{ Type: JsonSchemaType.Null }, var reference]) properties[name] = reference;

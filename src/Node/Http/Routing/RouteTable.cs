@@ -8,8 +8,8 @@ internal static class RouteTable
     [
         ("Keys",
         [
-            .. KeyEndpoints.Routes, .. MultiEndpoints.Routes, CounterEndpoint.Route, .. LeaseEndpoints.Routes, WatchEndpoint.Route,
-            TransactionEndpoint.Route, .. ElementEndpoints.Routes, BatchEndpoint.Route,
+            .. KeyEndpoints.Routes, .. MultiEndpoints.Routes, CounterEndpoint.Route, UpdateEndpoint.Route, .. LeaseEndpoints.Routes,
+            WatchEndpoint.Route, TransactionEndpoint.Route, .. ElementEndpoints.Routes, BatchEndpoint.Route,
         ]),
         ("Monitoring", [.. HealthEndpoints.Routes, LanesEndpoint.Route, .. ConsoleEndpoint.Routes, OpenApiEndpoint.Route]),
         ("Diagnostics",

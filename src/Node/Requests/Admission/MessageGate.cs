@@ -33,6 +33,7 @@ internal sealed class MessageGate(RequestMonitor monitor)
         MultiGet => "multi-get",
         MultiPut => "multi-put",
         ListKeys => "list",
+        MergeableUpdate => "update",
         _ => request.GetType().Name.ToLowerInvariant(),
     };
 

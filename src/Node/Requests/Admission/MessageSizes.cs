@@ -39,6 +39,9 @@ internal static class MessageSizes
             case Found found:
                 foreach (var version in found.Versions) bytes += version.Value.Length;
                 break;
+            case Updated updated:
+                bytes = updated.Value.Length;
+                break;
             case KeyRead read:
                 bytes = read.Value?.Bytes.Length ?? 0;
                 break;

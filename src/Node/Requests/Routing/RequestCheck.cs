@@ -51,7 +51,8 @@ internal static class RequestCheck
             : new BadRequest(
                 $"{(request is Add ? "A counter" : "A lock")} needs a strong key, but this is an ordinary key. "
                 + "Use a prefix that `akkakv cluster rules` lists as strong, or make one strong: "
-                + "`akkakv cluster rule PREFIX strong`, then `akkakv cluster commit`.");
+                + "`akkakv cluster rule PREFIX strong`, then `akkakv cluster commit`."
+                + (request is Add ? " For a counter that works on any key, use `akkakv update KEY --add N`." : ""));
     }
 
     /// <summary>Rejects a request that a member running an older release could not coordinate.</summary>

@@ -13,7 +13,7 @@ internal sealed class OpenApiChecker
     public OpenApiChecker(string document)
     {
         _document = JsonNode.Parse(document.Replace("#/components/schemas/", "#/$defs/", StringComparison.Ordinal))!;
-        foreach (var (_, schema) in Schemas) schema!["additionalProperties"] = false;
+        foreach (var (_, schema) in Schemas.Where(named => named.Value!["properties"] is not null)) schema!["additionalProperties"] = false;
     }
 
     /// <summary>Every operation, as <c>METHOD path</c>.</summary>

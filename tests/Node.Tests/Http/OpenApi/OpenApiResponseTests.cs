@@ -68,6 +68,10 @@ public sealed class OpenApiResponseTests : IAsyncLifetime, IAsyncDisposable
                        {"key":"cart","value":"c","ifNoneMatch":"*"}]}
             """);
         await CheckAsync(200, "POST /kv:get", """{"keys":["a","cart","absent",{"key64":"/w=="}]}""");
+        await CheckAsync(200, "POST /kv:update?key=visits&ttl=600", """{"counter":{"add":-5}}""");
+        await CheckAsync(200, "POST /kv:update?key=tags", """{"set":{"add":["a"],"remove":["b"]}}""");
+        await CheckAsync(409, "POST /kv:update?key=a", """{"map":{"put":{"apple":3},"remove":["pear"]}}""");
+        await CheckAsync(200, "GET /cluster/explain?key=visits");
         await CheckAsync(200, "GET /kv");
         await CheckAsync(200, "GET /kv?values=false");
     }

@@ -1,0 +1,51 @@
+using AkkaKv.Protocol;
+using static AkkaKv.Node.KeyDocumentation;
+
+namespace AkkaKv.Node;
+
+/// <summary><c>POST /kv:update?key=KEY</c>: changes a counter, set or map and returns its new value.</summary>
+internal static class UpdateEndpoint
+{
+    public const string Path = "/kv:update";
+
+    public static HttpRoute Route => new($"POST {Path}", RouteRule.Keys, HandleAsync, () => new(
+        "update", "Change a counter, set or map",
+        [
+            Key.AsRequired(), W, Strict, Replicas, Ttl, Deadline, WriteIdHeader,
+            ApiParameter.Header(KvRequest.ContextHeader, "The context of a read. Removals apply only to what that read returned."),
+        ],
+        ApiResult.Ok("The value after the update: an integer, an array or an object.", "application/json") with
+        {
+            Headers = [.. VersionHeaders, Remote, Warning],
+        },
+        Invalid,
+        ApiResult.Error(409, "The key holds a value of another type, or the counter would overflow."),
+        ApiResult.Error(412, "The key is strong, and has changed since the context of the removals was read."),
+        TooLarge,
+        ApiResult.Error(415, "Content-Encoding is not supported."),
+        Unavailable)
+    {
+        Details = "The cluster merges concurrent updates. An update creates a missing key. Without ttl, the key keeps its expiry.",
+        Body = ApiContent.Json<UpdateBody>(),
+    });
+
+    private static async Task HandleAsync(HttpContext http, NodeParts node)
+    {
+        var request = new KvRequest(http.Request, Path);
+        var update = await request.ReadUpdateAsync(node.Context.Settings.ValueBytesLimit).ConfigureAwait(false);
+        var reply = await HttpDoor.AskAsync(http, update, update.Timeout).ConfigureAwait(false);
+        if (reply.IsRemote) http.Response.Headers[Remote.Name] = "true";
+        if (reply is not Updated updated)
+        {
+            await HttpDoor.FailAsync(http, (RequestFailure)reply).ConfigureAwait(false);
+            return;
+        }
+
+        CacheHeaders.Add(http);
+        HttpDoor.Describe(http, updated.Context, updated.ETag, updated.Version, updated.Replicas);
+        if (updated.Warning.Length + request.PlusNote.Length > 0)
+            http.Response.Headers[Warning.Name] = $"{updated.Warning} {request.PlusNote}".Trim();
+        http.Response.ContentType = HttpDoor.JsonType;
+        await ResponseBody.SendAsync(http, updated.Value, followsWrite: true).ConfigureAwait(false);
+    }
+}
