@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace AkkaKv.Protocol;
 
 /// <summary>One sibling's part in a merge.</summary>
@@ -38,23 +40,44 @@ internal static class StateMerge
         var all = branches.SelectMany(branch => branch.State.Elements).ToList();
         all.Sort(Element.Order);
         List<Element> kept = [];
-        for (var i = 0; i < all.Count; i++)
+        ReadOnlySpan<Element> rest = CollectionsMarshal.AsSpan(all);
+        while (!rest.IsEmpty)
         {
-            var element = all[i];
-            if (i > 0 && Element.Order(all[i - 1], element) == 0) continue;
-            if (!branches.Any(branch => HasRemoved(branch, element))) kept.Add(element);
+            var sameName = Element.Leading(rest, rest[0].Name.Span);
+            rest = rest[sameName.Length..];
+
+            // Two updates with several attempts can each replace the other on different replicas. That must not remove their name.
+            var count = kept.Count;
+            Keep(sameName, keepsReplacedCopies: false);
+            if (kept.Count == count) Keep(sameName, keepsReplacedCopies: true);
         }
 
         return [.. kept];
 
+        void Keep(ReadOnlySpan<Element> sameName, bool keepsReplacedCopies)
+        {
+            for (var i = 0; i < sameName.Length; i++)
+            {
+                var element = sameName[i];
+                if (i > 0 && sameName[i - 1].Dot == element.Dot) continue;
+                if (!branches.Any(branch => HasRemoved(branch, element) && !(keepsReplacedCopies && HasReplacedCopy(branch, element))))
+                    kept.Add(element);
+            }
+        }
+
         bool HasRemoved(Branch branch, Element element) =>
             duplicates.HasSeen(branch.Past, element.Dot, lineage) && !Holds(branch.State.Elements, element, duplicates);
+
+        bool HasReplacedCopy(Branch branch, Element element) =>
+            !lineage.HasSeen(branch.Past, element.Dot) && !Named(branch.State.Elements, element.Name.Span).IsEmpty;
     }
+
+    private static ReadOnlySpan<Element> Named(Element[] elements, ReadOnlySpan<byte> name) =>
+        Element.Leading(elements.AsSpan(Element.FirstFrom(elements, name)), name);
 
     private static bool Holds(Element[] elements, Element wanted, DuplicateAttempts duplicates)
     {
-        var name = wanted.Name.Span;
-        foreach (var element in Element.Leading(elements.AsSpan(Element.FirstFrom(elements, name)), name))
+        foreach (var element in Named(elements, wanted.Name.Span))
         {
             if (duplicates.AreSameUpdate(element.Dot, wanted.Dot)) return true;
         }
