@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace AkkaKv.Protocol;
 
 /// <summary>The values that the cluster merges.</summary>
@@ -25,12 +27,15 @@ internal static class MergeableTypes
         _ => null,
     };
 
+    public static bool IsContentType(ReadOnlySpan<byte> utf8) =>
+        Ascii.Equals(utf8, MergeableContentTypes.Counter) || Ascii.Equals(utf8, MergeableContentTypes.Set)
+        || Ascii.Equals(utf8, MergeableContentTypes.Map);
+
     /// <summary>True for an encoded <see cref="MergeableState"/>, which clients must neither see nor store.</summary>
     public static bool IsState(ReadOnlySpan<byte> value, string contentType) =>
         value is [StateCodec.Marker, ..] && Of(contentType) is not null;
 
     /// <inheritdoc cref="IsState(ReadOnlySpan{byte}, string)"/>
     public static bool IsState(scoped in PlainRecord record) =>
-        record.Value is [StateCodec.Marker, ..] && record.ContentType.EndsWith("+json"u8)
-        && Of(System.Text.Encoding.UTF8.GetString(record.ContentType)) is not null;
+        record.Value is [StateCodec.Marker, ..] && IsContentType(record.ContentType);
 }

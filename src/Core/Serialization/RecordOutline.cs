@@ -86,7 +86,7 @@ internal struct RecordOutline
                     length = body.Length;
                     break;
                 case Wire.Sibling.ContentTypeFieldNumber << 3 | (uint)WireType.Bytes:
-                    HasMergeableValue |= body.StartsWith("application/vnd.akkakv."u8) && body.EndsWith("+json"u8);
+                    HasMergeableValue |= MergeableTypes.IsContentType(body);
                     break;
                 case Wire.Sibling.IsTombstoneFieldNumber << 3 | (uint)WireType.Varint:
                     isTombstone = number != 0;

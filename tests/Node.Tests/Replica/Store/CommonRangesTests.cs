@@ -42,7 +42,7 @@ public sealed class CommonRangesTests
 
     [Fact]
     public async Task Large_set_should_log_little_and_recover() =>
-        Assert.InRange(await LoggedBytesPerWriteAsync(Sets("application/vnd.akkakv.set+json"), logsDeltas: true), 1, 500);
+        Assert.InRange(await LoggedBytesPerWriteAsync(Sets(MergeableContentTypes.Set), logsDeltas: true), 1, 500);
 
     [Fact]
     public async Task Rows_should_be_logged_whole_until_the_upgrade_is_finalized() =>
