@@ -23,6 +23,14 @@ internal sealed class MergeableClient
 
     public double DeleteChance { get; init; }
 
+    public double RemovalChance { get; init; } = 0.4;
+
+    /// <summary>The share of removals and deletes that have a context.</summary>
+    public double ContextChance { get; init; } = 0.6;
+
+    /// <summary>The node that receives all requests; null for a random one each time.</summary>
+    public SimNode? Router { get; init; }
+
     public double LostResponseChance { get; init; }
 
     /// <summary>The share of requests that need a majority. Most others need one node, and succeed on both sides of a partition.</summary>
@@ -50,7 +58,7 @@ internal sealed class MergeableClient
 
     public void Update(MergeableKey key, Action done)
     {
-        var removed = !key.IsCounter && Chance.Of(0.4) ? key.NameToRemove(Chance) : null;
+        var removed = !key.IsCounter && Chance.Of(RemovalChance) ? key.NameToRemove(Chance) : null;
         var added = !key.IsCounter && (removed is null || Chance.Of(0.2)) ? key.NewName(Chance) : null;
         Write(key, NewChange(key, key.NewUpdate(added, removed), added, removed), done);
     }
@@ -69,7 +77,7 @@ internal sealed class MergeableClient
     private MergeableChange NewChange(MergeableKey key, WriteRequest request, string? added, string? removed)
     {
         var (level, hasQuorum) = DrawLevel(key);
-        var context = !key.IsStrong && (request is Delete || removed is not null) && Chance.Of(0.6) ? DrawContext(key) : null;
+        var context = !key.IsStrong && (request is Delete || removed is not null) && Chance.Of(ContextChance) ? DrawContext(key) : null;
         return new MergeableChange
         {
             Number = key.Changes.Count + 1,
@@ -167,7 +175,7 @@ internal sealed class MergeableClient
 
         var isOver = false;
         var isLost = Chance.Of(LostResponseChance);
-        _simulation.Submit(Chance.OneOf(_simulation.Nodes), new Call { Request = request }, reply =>
+        _simulation.Submit(Router ?? Chance.OneOf(_simulation.Nodes), new Call { Request = request }, reply =>
         {
             if (!isLost) End(reply);
         });

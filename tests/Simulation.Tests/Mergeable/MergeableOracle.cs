@@ -142,8 +142,9 @@ internal sealed class MergeableOracle(MergeableKey key, Faults clocks, Action<st
         if (removal is { Request: MergeableUpdate, Context: not null } && key.Changes.Exists(change => MayHaveDeleted(change, removal)))
             return "a delete may have dropped a pending removal";
         var deletes = key.Changes.Where(change => change.Request is Delete && change.Targets(addition) && MayHaveSeen(change, addition));
-        var hasSeenMark = addition.IsMarked && (removal.Context?.MustReflect(addition) ?? true);
-        return addition.MayBeRepeated && !hasSeenMark && deletes.Any() ? "another attempt may have followed a delete" : null;
+        var hasSeenMark = addition.IsMarked
+            && (removal.Context is null || (removal.Request is not Delete && removal.Context.MustReflect(addition)));
+        return addition.MayBeRepeated && !hasSeenMark && deletes.Any() ? "another attempt may have outlived a delete" : null;
     }
 
     private bool MayHaveSeen(MergeableChange removal, MergeableChange addition) =>

@@ -151,6 +151,7 @@ internal sealed class MergeableRun
     {
         var bySite = _simulation.Ring.DataCenters.Length > 1 && Chance.Of(0.7);
         var side = _simulation.Nodes.Where(node => bySite ? node.DataCenter == "dc1" : Chance.Of(0.5)).ToHashSet();
+        if (!bySite && Chance.Of(0.3)) side = [_simulation.OwnersOf(_keys[0].Name)[0]];
         _simulation.Trace.Add($"partition {string.Join(' ', side)}");
         SiteLayout.SetReachable(_simulation, side.Contains, isReachable: false);
         var rounds = Chance.OneOf([1, 1, 4]);
@@ -160,9 +161,31 @@ internal sealed class MergeableRun
             RunClients(rounds == 1 ? Chance.Between(3, 8) : 2, pauseMicroseconds: 20_000);
         }
 
-        _simulation.Trace.Add("partition heals");
+        // Without hints and reports of them, coordinators do not know that they have missed writes.
+        var areHintsLate = Chance.Of(0.4);
+        _simulation.Trace.Add(areHintsLate ? "partition heals, but hints are late" : "partition heals");
+        DeliverHints(!areHintsLate);
         SiteLayout.SetReachable(_simulation, side.Contains, isReachable: true);
+        if (areHintsLate) RemoveAtFirstOwner(_keys[0]);
         RunClients(Chance.Between(0, 2), pauseMicroseconds: 3_000);
+        DeliverHints(true);
+    }
+
+    /// <summary>If that owner has missed the addition, only the removal's read can find it.</summary>
+    private void RemoveAtFirstOwner(MergeableKey key)
+    {
+        var owner = _simulation.OwnersOf(key.Name)[0];
+        var client = new MergeableClient(_simulation) { Router = owner, RemovalChance = 1, ContextChance = 0, QuorumChance = 1 };
+        var isDone = false;
+        client.Update(key, () => isDone = true);
+        _simulation.RunUntil(() => isDone, "the removal ended");
+    }
+
+    private void DeliverHints(bool isEnabled)
+    {
+        _simulation.HandsOver = isEnabled;
+        _simulation.TellsHints = isEnabled;
+        foreach (var node in _simulation.Nodes) node.LookAfterHints();
     }
 
     /// <summary>Restarts owners until their dot epochs have made a vector long enough for pruning.</summary>
@@ -196,9 +219,11 @@ internal sealed class MergeableRun
     {
         var key = _keys[0];
 
-        // What a node remembers while its clock is ahead expires that much later. A simulated member that has joined sends no hint
-        // report, so its peers may never stop catching up.
-        if (key.IsStrong || _faults is not { ClockJumpEveryMilliseconds: 0, RingChangeEveryMilliseconds: 0 }) return;
+        // What a node remembers while its clock is ahead expires that much later.
+        if (key.IsStrong || _faults.ClockJumpEveryMilliseconds > 0) return;
+
+        // Nothing expires at an owner that still waits for a hint report, such as that of a simulated member that has joined.
+        if (_simulation.OwnersOf(key.Name).Any(owner => owner.CatchUp.IsBehind(Simulation.TokenOf(key.Name)))) return;
         for (var update = 0; update < 4; update++)
         {
             _simulation.Wait(HorizonMilliseconds);

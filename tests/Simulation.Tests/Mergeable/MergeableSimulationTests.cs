@@ -13,10 +13,11 @@ public sealed class MergeableSimulationTests(ITestOutputHelper output)
         "removal before its addition", "siblings with a pruned actor", "write hedged", "write IDs expired", "partition pulled");
 
     [Theory]
-    [InlineData(nameof(MergeableBug.DuplicatesNotCanceled), "more than once", 1)]
-    [InlineData(nameof(MergeableBug.WriterReusedAfterRetry), "more than once", 1)]
-    [InlineData(nameof(MergeableBug.RemovalIgnoresContext), "has lost", 1)]
-    [InlineData(nameof(MergeableBug.SiblingsDropped), "has lost", 1)]
+    [InlineData(nameof(MergeableBug.DuplicatesNotCanceled), "more than once", 14)]
+    [InlineData(nameof(MergeableBug.WriterReusedAfterRetry), "more than once", 33)]
+    [InlineData(nameof(MergeableBug.RemovalWithoutRead), "still has", 151)]
+    [InlineData(nameof(MergeableBug.RemovalIgnoresContext), "has lost", 9)]
+    [InlineData(nameof(MergeableBug.SiblingsDropped), "has lost", 10)]
     public void Client_responses_should_reveal(string bug, string symptom, int likelySeed) =>
         Seeds.Find(output, bug, (likelySeed, likelySeed + 2_000), seed =>
         {
