@@ -46,6 +46,9 @@ internal sealed record GatedFeature(string Name, NodeFeature Level, string Descr
     public static GatedFeature MergeableValues { get; } =
         Add("mergeable-values", NodeFeature.Version050, "Updating counters, sets and maps that the cluster merges");
 
+    public static GatedFeature FormerMemberPruning { get; } =
+        Add("former-member-pruning", NodeFeature.Version050, "Pruning former members from version vectors");
+
     public static IReadOnlyList<GatedFeature> All => Registered;
 
     /// <summary>The error message for a request that needs this feature too early.</summary>

@@ -19,4 +19,13 @@ internal enum PurgeBug
 
     /// <summary>A replica lists its records without waiting for writes that it accepted under the older number.</summary>
     NotSettled,
+
+    /// <summary>A member that still assigns dots is pruned like a former one.</summary>
+    PresentMemberPruned,
+
+    /// <summary>A vector is pruned although the replicas hold different records.</summary>
+    VectorsNotCompared,
+
+    /// <summary>The replicas' records are compared only after the purge number was raised.</summary>
+    VectorsComparedLate,
 }

@@ -16,6 +16,24 @@ public sealed class PurgeExplorerTests(ITestOutputHelper output)
         Parallel.ForEach(Seeded.Selected(600), new ParallelOptions { MaxDegreeOfParallelism = 2 }, seed => PurgeWorld.Explore(seed));
     }
 
+    [Fact]
+    [Trait("Category", "Slow")]
+    public void Every_history_with_replacements_should_keep_writes_and_purge_deletes()
+    {
+        Parallel.ForEach(
+            Seeded.Selected(600), new ParallelOptions { MaxDegreeOfParallelism = 2 }, seed => PurgeWorld.Explore(seed, withReplacements: true));
+    }
+
+    [Theory]
+    [InlineData(nameof(PurgeBug.PresentMemberPruned))]
+    [InlineData(nameof(PurgeBug.VectorsNotCompared))]
+    [InlineData(nameof(PurgeBug.NumberNotRaised))]
+    public void Planted_bug_should_be_found_with_replacements(string name)
+    {
+        var bug = Enum.Parse<PurgeBug>(name);
+        Seeds.Find(output, name, (1, 5_000), seed => PurgeWorld.Explore(seed, bug, withReplacements: true));
+    }
+
     /// <summary>Two of the bugs take thousands of histories to find, so they are included only when more seeds are requested.</summary>
     public static TheoryData<string> Bugs => Seeded.Number("AKKAKV_SEEDS") is null
         ? ["NumberNotRaised", "EpochNotRaised", "MemberNotAsked"]

@@ -9,16 +9,26 @@ internal sealed partial class PurgeWorld
 
     private readonly List<(string Key, Record? Record, ulong PurgeNumber)> _contexts = [];
     private readonly List<Task> _inFlight = [];
+    private readonly List<PurgeNode> _replaced = [];
 
     /// <summary>Runs a history and checks the final state.</summary>
-    public static void Explore(int seed, PurgeBug bug = PurgeBug.None)
+    /// <param name="seed">The seed.</param>
+    /// <param name="bug">The bug to plant.</param>
+    /// <param name="withReplacements">True to also replace owners, and to prune every entry that can be pruned.</param>
+    public static void Explore(int seed, PurgeBug bug = PurgeBug.None, bool withReplacements = false)
     {
         SynchronizationContext.SetSynchronizationContext(null);
         var world = new PurgeWorld(seed, bug) { Loss = seed % 3 == 0 ? 0 : 0.05, AnswerChance = 0.7, FreezeChance = seed % 2 * 0.1 };
         try
         {
             var steps = world._random.Next(20, 90);
-            for (var step = 0; step < steps; step++) world.Step();
+            world.PadsVectors = withReplacements;
+            for (var step = 0; step < steps; step++)
+            {
+                if (withReplacements) world.StepReplacements();
+                world.Step();
+            }
+
             world.HealAndCheck();
         }
         catch (Exception e) when (e is not SimulationFault)
@@ -65,7 +75,7 @@ internal sealed partial class PurgeWorld
             case 10:
                 foreach (var node in Members.Where(node => node.IsUp))
                 {
-                    foreach (var (hinted, target) in node.Hints.ToList().Where(hint => hint.Target.IsUp)) HandOff(node, hinted, target);
+                    foreach (var (hinted, target) in node.Hints.ToList().Where(hint => hint.Target.Current.IsUp)) HandOff(node, hinted, target);
                 }
 
                 break;
@@ -97,6 +107,21 @@ internal sealed partial class PurgeWorld
             default:
                 for (var count = _random.Next(1, 6); count > 0; count--) Deliver();
                 break;
+        }
+    }
+
+    /// <summary>Sometimes replaces an owner, or lets a former member that is still running accept a write.</summary>
+    private void StepReplacements()
+    {
+        if (Chance(0.06))
+        {
+            var owner = Owners[_random.Next(Owners.Length)];
+            Replace(owner);
+            _replaced.Add(owner);
+        }
+        else if (Chance(0.04) && _replaced.Count > 0 && _writes.Count < 40)
+        {
+            Put(Keys[_random.Next(Keys.Length)], _replaced[_random.Next(_replaced.Count)]);
         }
     }
 

@@ -56,6 +56,14 @@ internal sealed class PurgeNode : IReplicaRows, IRecordWriter, IPurgeStore, IRat
     /// <summary>False while the node is unreachable.</summary>
     public bool IsUp { get; set; } = true;
 
+    /// <summary>The node that replaced this one; null for a member. A former member keeps running, and does not know of its removal.</summary>
+    public PurgeNode? Successor { get; set; }
+
+    public bool IsFormer => Successor is not null;
+
+    /// <summary>The member that has this node's place now.</summary>
+    public PurgeNode Current => Successor?.Current ?? this;
+
     public IEnumerable<string> Keys => _durable.Keys.Select(row => Encoding.UTF8.GetString(row.AsSpan(RowKey.TokenBytes)));
 
     /// <summary>The synced record, which is what a reader sees.</summary>
@@ -195,6 +203,7 @@ internal sealed class PurgeNode : IReplicaRows, IRecordWriter, IPurgeStore, IRat
         Starts++;
         Candidates = new PurgeCandidates(_world.NewId);
         _directory = DataDirectory.Open(_files, "/data", Name);
+        _directory.Purges.IsFormerMember = _world.IsFormerMember;
         _merge = new RecordMerge(_directory.ReplicaId, _directory.Epochs.OfStore(0, _ => TokenRange.All), new HybridLogicalClock(_world.Time))
         {
             Purges = _directory.Purges,
@@ -204,7 +213,7 @@ internal sealed class PurgeNode : IReplicaRows, IRecordWriter, IPurgeStore, IRat
         {
             Purges = _directory.Purges,
             ExpiredBy = () => _world.Now,
-            Purger = new PurgeServer(_directory.Purges, this, this, this, _ => new PurgeRole(PurgeWorld.Digest, IsOwner), Marks)
+            Purger = new PurgeServer(_directory.Purges, this, this, this, _ => new PurgeRole(_world.RingDigest, IsOwner), Marks)
             {
                 ExpiredBy = () => _world.Now,
             },

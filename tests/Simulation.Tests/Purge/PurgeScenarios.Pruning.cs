@@ -27,7 +27,7 @@ public sealed partial class PurgeScenarios
             longest = Math.Max(longest, A.Read("hot")!.Vector.Entries.Length);
         }
 
-        Assert.InRange(longest, 10, Pruning.PruneFrom + 10);
+        Assert.InRange(longest, Pruning.PruneFrom - 1, Pruning.PruneFrom + 10);
         Assert.Equal(A.Read("hot"), B.Read("hot"));
         Assert.Equal(A.Read("hot"), C.Read("hot"));
         Assert.Single(A.Read("hot")!.Versions);

@@ -15,10 +15,19 @@ internal sealed partial class PurgeWorld
 
     public static readonly RepairRange Range = new(0, 1, 0);
 
+    /// <summary>A former member that sorts after all others, so that it is the one whose entry stays.</summary>
+    private static readonly ReplicaId LastFormerMember = new(ulong.MaxValue - 2);
+
+    /// <summary>Entries that are never pruned. With them, every vector is long enough to prune.</summary>
+    private static readonly VersionVector Padding = VersionVector.Of(
+        Enumerable.Range(1, Pruning.PruneFrom).Select(id => new ReplicaId((ulong)id)).Append(LastFormerMember)
+            .Select(replica => new VectorEntry(new VersionActor(replica, 1), 1)));
+
     private readonly Random _random;
     private readonly EventQueue _events = new();
     private readonly List<Action> _waiting = [];
     private readonly List<Action> _frozen = [];
+    private readonly HashSet<ReplicaId> _formerMembers = [];
     private ulong _hot;
     private readonly List<Write> _writes = [];
     private readonly Dictionary<(string Key, Dot Dot), int> _dots = [];
@@ -49,7 +58,7 @@ internal sealed partial class PurgeWorld
     /// <summary>Unix time in milliseconds.</summary>
     public long Now => Time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    public ImmutableArray<PurgeNode> Owners { get; }
+    public ImmutableArray<PurgeNode> Owners { get; private set; }
 
     public PurgeNode A => Owners[0];
 
@@ -60,6 +69,12 @@ internal sealed partial class PurgeWorld
     public PurgeNode D { get; }
 
     public IEnumerable<PurgeNode> Members => Owners.Append(D);
+
+    /// <summary>Changes with every replacement.</summary>
+    public ulong RingDigest => Digest + (ulong)_formerMembers.Count;
+
+    /// <summary>True to make every vector long enough to prune.</summary>
+    public bool PadsVectors { get; set; }
 
     /// <summary>The fraction of requests and responses that are lost.</summary>
     public double Loss { get; set; }
@@ -73,6 +88,27 @@ internal sealed partial class PurgeWorld
     public int Waiting => _waiting.Count;
 
     public bool Chance(double probability) => _random.NextDouble() < probability;
+
+    public bool IsFormerMember(ReplicaId replica) => replica == LastFormerMember || _formerMembers.Contains(replica)
+        || (Bug == PurgeBug.PresentMemberPruned && replica == A.Id);
+
+    /// <summary>Replaces an owner with a new node, which copies the purge numbers and the records of the remaining members.</summary>
+    public PurgeNode Replace(PurgeNode owner)
+    {
+        var successor = new PurgeNode(this, $"{owner.Name[0]}{_formerMembers.Count + 1}", isOwner: true);
+        var sources = Members.Where(member => member != owner).ToList();
+        foreach (var source in sources) successor.Purges.TakeAll(source.Purges.Encoded);
+        foreach (var source in sources)
+        {
+            foreach (var key in source.Keys) successor.Take(key, source.Read(key)!, successor.Purges.Of(TokenRange.All).Number, () => { });
+        }
+
+        successor.Sync();
+        owner.Successor = successor;
+        Owners = Owners.Replace(owner, successor);
+        _formerMembers.Add(owner.Id);
+        return successor;
+    }
 
     public void Later(Action action) => _waiting.Add(action);
 
@@ -161,7 +197,7 @@ internal sealed partial class PurgeWorld
         var request = new AssignDotRequest
         {
             Write = isDelete ? new Delete(key) { WriteId = id } : put,
-            Supersedes = seen?.Record?.Vector ?? VersionVector.Empty,
+            Supersedes = (seen?.Record?.Vector ?? VersionVector.Empty).Merge(PadsVectors ? Padding : VersionVector.Empty),
             Observed = new Observations(context ? null : seen?.Record, seen?.PurgeNumber ?? 0),
             SupersedesLocalVersions = !context,
         };
@@ -184,7 +220,7 @@ internal sealed partial class PurgeWorld
         void Acknowledge(PurgeNode node)
         {
             acks.Add(node);
-            write.IsAcknowledged |= acks.Count >= 2;
+            write.IsAcknowledged |= acks.Count(acknowledged => !acknowledged.IsFormer) >= 2;
         }
     }
 
@@ -215,8 +251,10 @@ internal sealed partial class PurgeWorld
             return;
         }
 
-        Send(holder, target, key, record, number, () =>
+        var recipient = target.Current;
+        Send(holder, recipient, key, record, number, () =>
         {
+            if (recipient.IsFormer) return;
             if (holder.Held(key) is { } held && !held.Equals(record)) return;
             holder.Hints.Remove((key, target));
             if (!holder.IsOwner && holder.Hints.All(hint => hint.Key != key)) holder.Forget(key);
@@ -250,7 +288,7 @@ internal sealed partial class PurgeWorld
         var reply = new TaskCompletionSource<ReplicaReply>();
         Later(() =>
         {
-            if (!to.IsUp || Chance(Loss)) Later(() => reply.TrySetResult(new ReplicaRefusal(RefusalReason.Unreachable, "the question was lost")));
+            if (!to.IsUp || to.IsFormer || from.IsFormer || Chance(Loss)) Later(() => reply.TrySetResult(new ReplicaRefusal(RefusalReason.Unreachable, "the question was lost")));
             else _ = AnswerAsync();
         });
         return reply.Task;
@@ -271,18 +309,25 @@ internal sealed partial class PurgeWorld
     {
         if (run.Phase == PurgePhase.Survey)
         {
-            return new PurgeReport(by.Keys.Any(key => by.Read(key) is { } record && (record.IsGone(Now) || by.Marks.IsToPrune(record))) ? PurgeOutcome.Done : PurgeOutcome.Nothing)
+            var isNeeded = by.Purges.Of(TokenRange.All).Pruned is not null || by.Keys.Select(by.Read).OfType<Record>().Any(record =>
+                record.IsGone(Now) || by.Marks.IsToPrune(record) || Pruning.IsOvergrown(record, IsFormerMember));
+            return new PurgeReport(isNeeded ? PurgeOutcome.Done : PurgeOutcome.Nothing)
             {
                 Number = by.Purges.Of(TokenRange.All).Number,
-                RingDigest = Digest,
+                RingDigest = RingDigest,
             };
         }
 
+        if (by.IsFormer) return new PurgeReport(PurgeOutcome.Failed, "it is not a member");
+        var skipsComparison = Bug == PurgeBug.VectorsNotCompared || (Bug == PurgeBug.VectorsComparedLate && run.Phase == PurgePhase.Raise);
         var nodes = Members.ToDictionary(node => node.Id);
         var members = (Bug == PurgeBug.MemberNotAsked ? Owners : Members).Select(node => node.Id).ToImmutableArray();
         var round = new PurgeRound(
             Range, run, 1, [.. Owners.Select(node => node.Id)], members, by.Candidates,
-            (member, request, _) => AskAsync(by, nodes[member], (RepairRequest)request), id => nodes[id].Name);
+            (member, request, _) => skipsComparison && request is EntryOffer
+                ? Task.FromResult<ReplicaReply>(new EntriesWanted([]))
+                : AskAsync(by, nodes[member], (RepairRequest)request),
+            id => nodes[id].Name);
         return await round.TakeStepAsync(by.Server.Purger!, default).ConfigureAwait(false);
     }
 
@@ -361,8 +406,11 @@ internal sealed partial class PurgeWorld
     private void Arrive(
         PurgeNode from, PurgeNode to, string key, Record record, ulong purgeNumber, Action acknowledged, Func<bool> isSentAgain, PurgeNode? hintFor)
     {
+        if (to.IsFormer) return;
         if (hintFor is not null && to.IsUp) to.Hints.Add((key, hintFor));
         if (!to.IsUp || to.Take(key, record, purgeNumber, () => Later(acknowledged)) is not { } refusal) return;
+        // The members have closed their lanes to a former member, so it learns no purge numbers. What it sent can still arrive.
+        if (from.IsFormer) return;
         from.Purges.Adopt(TokenRange.All, refusal.PurgeNumber);
         if (!isSentAgain()) return;
         from.Sync();

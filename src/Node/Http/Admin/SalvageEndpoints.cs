@@ -35,7 +35,7 @@ internal static class SalvageEndpoints
         var ring = node.RequireActiveRing();
         var request = await ReadRequestAsync(http, ring).ConfigureAwait(false);
         var (stored, _) = await ReadReplicasAsync(node, ring, request.Key).ConfigureAwait(false);
-        var state = SalvageComparison.Compare(request.Salvaged, stored, ring.Conflicts.Of(request.Key));
+        var state = Compare(ring, request, stored);
         await HttpDoor.OkAsync(http, new SalvageResponse { State = state }).ConfigureAwait(false);
     }
 
@@ -47,7 +47,7 @@ internal static class SalvageEndpoints
             throw new BadHttpInput($"The key has become strong, so versions cannot be merged into it. {OverwriteAdvice}");
 
         var (stored, purgeNumber) = await ReadReplicasAsync(node, ring, request.Key).ConfigureAwait(false);
-        var state = SalvageComparison.Compare(request.Salvaged, stored, ring.Conflicts.Of(request.Key));
+        var state = Compare(ring, request, stored);
         if (state == SalvageResponse.Uncertain && !request.IsForced)
             throw new BadHttpInput("The key may have been deleted since this write. To merge it anyway, salvage it with --absent.");
 
@@ -59,6 +59,9 @@ internal static class SalvageEndpoints
         await StoreAsync(node, ring, store, http.RequestAborted).ConfigureAwait(false);
         await HttpDoor.OkAsync(http, new SalvageResponse { State = state }).ConfigureAwait(false);
     }
+
+    private static string Compare(Ring ring, Request request, Record? stored) => SalvageComparison.Compare(
+        request.Salvaged, stored, ring.Conflicts.Of(request.Key), replica => Pruning.IsFormerMember(ring, replica));
 
     private static async Task<Request> ReadRequestAsync(HttpContext http, Ring ring)
     {

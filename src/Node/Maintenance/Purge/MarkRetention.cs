@@ -30,10 +30,10 @@ internal sealed class MarkRetention(Func<long?> verifiedClock, TimeProvider time
     /// <summary>True if the record has marks, and is too recent to tell that all of them have expired.</summary>
     public bool Retains(Record record) => RetryMarks.Any(record) && !IsQuiet(record);
 
-    /// <summary>True if a purge should prune the record, or at least note its vector.</summary>
+    /// <summary>True if a purge should prune the record's marks, or at least note its vector.</summary>
     public bool IsToPrune(Record record)
     {
-        if (Pruning.IsOvergrown(record)) return true;
+        if (record.SupersededCopies.Length >= Pruning.ManyMarks) return true;
         return IsQuiet(record) && !ReferenceEquals(record.WithoutForgettableCopies(), record);
     }
 

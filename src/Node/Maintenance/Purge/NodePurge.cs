@@ -107,7 +107,8 @@ internal sealed class NodePurge(NodeContext node, NodeDisk disk, PurgeServer ser
     {
         var range = ring.RangeOf(partition);
         // An interrupted purge must be closed even if nothing is left here: until then, repair does not copy the remaining tombstones.
-        var isNeeded = scope != PurgeScope.All || disk.Directory.Purges.Of(range).IsOpen
+        // If it pruned on only some replicas, they differ until the next purge.
+        var isNeeded = scope != PurgeScope.All || disk.Directory.Purges.Of(range) is { IsOpen: true } or { Pruned: not null }
             || await server.HasCandidatesAsync(range, cancellation).ConfigureAwait(false);
         return new PurgeReport(isNeeded ? PurgeOutcome.Done : PurgeOutcome.Nothing)
         {

@@ -23,8 +23,10 @@ internal sealed class PurgeCandidates(Func<ulong> newId)
     private const int RunsLimit = 16;
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<ulong, (ulong Ticket, HashSet<(ulong Token, ulong Hash)> Alike, ulong? Until)> _runs = [];
+    private readonly Dictionary<ulong, Run> _runs = [];
     private readonly Queue<ulong> _order = new();
+
+    private sealed record Run(ulong Ticket, HashSet<(ulong Token, ulong Hash)> Alike, ulong? Until, PruningCandidates Pruning);
 
     /// <summary>The ID by which members identify a purge; null if this process did not start it.</summary>
     /// <param name="run">The purge's <see cref="PurgeRun.Id"/>.</param>
@@ -37,11 +39,12 @@ internal sealed class PurgeCandidates(Func<ulong> newId)
     /// <param name="run">The purge's <see cref="PurgeRun.Id"/>.</param>
     /// <param name="alike">The token and hash of each deleted record that all replicas listed with the same hash.</param>
     /// <param name="until">The token at which the listing stopped; null if it reached the end of the partition.</param>
-    public void Begin(ulong run, HashSet<(ulong Token, ulong Hash)> alike, ulong? until)
+    /// <param name="pruning">The records to prune. The caller must not change them afterward.</param>
+    public void Begin(ulong run, HashSet<(ulong Token, ulong Hash)> alike, ulong? until, PruningCandidates pruning)
     {
         lock (_gate)
         {
-            _runs[run] = (newId(), alike, until);
+            _runs[run] = new Run(newId(), alike, until, pruning);
             _order.Enqueue(run);
             if (_order.Count > RunsLimit) _runs.Remove(_order.Dequeue());
         }
@@ -59,6 +62,13 @@ internal sealed class PurgeCandidates(Func<ulong> newId)
     public IReadOnlySet<(ulong Token, ulong Hash)> AlikeIn(ulong run)
     {
         lock (_gate) return _runs.TryGetValue(run, out var begun) ? begun.Alike : [];
+    }
+
+    /// <summary>The records that a purge may prune; none if this process did not start it.</summary>
+    /// <param name="run">The purge's <see cref="PurgeRun.Id"/>.</param>
+    public PruningCandidates PruningIn(ulong run)
+    {
+        lock (_gate) return _runs.TryGetValue(run, out var begun) ? begun.Pruning : new PruningCandidates();
     }
 
     /// <summary>The token at which a purge's listing reached <see cref="RecordsLimit"/>; null if it covered the whole partition.</summary>

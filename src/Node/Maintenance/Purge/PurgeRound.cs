@@ -56,21 +56,15 @@ internal sealed record PurgeReport(PurgeOutcome Outcome, string Detail = "")
 /// <param name="ringEpoch">The epoch of the ring that the purge runs under.</param>
 /// <param name="owners">The partition's replicas.</param>
 /// <param name="members">All members, including those that are not replicas.</param>
-/// <param name="candidates">The records that this node's purges may remove.</param>
+/// <param name="candidates">The records that this node's purges may remove or prune.</param>
 /// <param name="ask">Sends a request to a member, including this node.</param>
 /// <param name="nameOf">The name of a member.</param>
 internal sealed class PurgeRound(
     RepairRange range, PurgeRun run, long ringEpoch, ImmutableArray<ReplicaId> owners, ImmutableArray<ReplicaId> members,
     PurgeCandidates candidates, SendToReplica ask, Func<ReplicaId, string> nameOf)
 {
-    /// <summary>
-    /// The number of pruned vectors after which a purge stops. The owners keep the pruned entries in their <see cref="PurgeTable"/> until
-    /// the next purge, and rewrite that file for every batch.
-    /// </summary>
-    public const int PrunedVectorsLimit = 1024;
-
-    /// <summary>After pruning this many vectors, another purge follows, so that their entries do not stay in the purge table.</summary>
-    private const int RetainedVectorsLimit = 16;
+    /// <summary>The replicas of a busy key often differ for a moment, so a record that differs is read and compared again.</summary>
+    private const int ComparisonsLimit = 3;
 
     private const uint CandidatesPerPage = LeafQuery.MaximumLimit;
 
@@ -86,7 +80,7 @@ internal sealed class PurgeRound(
     {
         var report = await (run.Phase switch
         {
-            PurgePhase.Raise => RaiseAsync(cancellation),
+            PurgePhase.Raise => RaiseAsync(own, cancellation),
             PurgePhase.Remove => RemoveAndPruneAsync(own, cancellation),
             _ => CloseAsync(cancellation),
         }).ConfigureAwait(false);
@@ -95,11 +89,11 @@ internal sealed class PurgeRound(
     }
 
     /// <summary>
-    /// Finds the records that may be removed. Then all members raise the number and report whether they hold stray copies.
+    /// Finds the records that may be removed or pruned. Then all members raise the number and report whether they hold stray copies.
     /// </summary>
-    private async Task<PurgeReport> RaiseAsync(CancellationToken cancellation)
+    private async Task<PurgeReport> RaiseAsync(PurgeServer own, CancellationToken cancellation)
     {
-        if (candidates.TicketOf(run.Id) is null && await FindCandidatesAsync(cancellation).ConfigureAwait(false) is { } failure)
+        if (candidates.TicketOf(run.Id) is null && await FindCandidatesAsync(own, cancellation).ConfigureAwait(false) is { } failure)
             return failure;
         var replies = await BroadcastAsync(members, new PurgeRaise(range, Ticket), cancellation).ConfigureAwait(false);
         if (OvertakenBy(replies) is { } overtaken) return overtaken;
@@ -114,7 +108,7 @@ internal sealed class PurgeRound(
     }
 
     /// <summary>Finds the deleted records that every replica lists with the same hash, before any member raises the number.</summary>
-    private async Task<PurgeReport?> FindCandidatesAsync(CancellationToken cancellation)
+    private async Task<PurgeReport?> FindCandidatesAsync(PurgeServer own, CancellationToken cancellation)
     {
         Invariant.Assert(run.Phase == PurgePhase.Raise);
         var alike = new HashSet<(ulong Token, ulong Hash)>();
@@ -129,7 +123,27 @@ internal sealed class PurgeRound(
             from = until;
         }
 
-        candidates.Begin(run.Id, alike, from);
+        // Pruning waits for the purge that removes the last records.
+        var pruning = new PruningCandidates { Next = from is null ? StartAt(Scope.PruneFrom) : null };
+        if (await FindPrunableAsync(own, pruning, cancellation).ConfigureAwait(false) is { } incomplete)
+            return incomplete with { Outcome = PurgeOutcome.Blocked };
+        candidates.Begin(run.Id, alike, from, pruning);
+        return null;
+    }
+
+    /// <summary>Collects the local records to prune, and the vector entries that are prunable on every replica.</summary>
+    private async Task<PurgeReport?> FindPrunableAsync(PurgeServer own, PruningCandidates pruning, CancellationToken cancellation)
+    {
+        while (pruning is { Next: { } start, IsFull: false })
+        {
+            var (keys, next) = await own.ToPruneAsync(TokenRange.Of(range), start, cancellation).ConfigureAwait(false);
+            var longVectors = keys.Where(key => !key.Actors.IsEmpty).Select(key => key.Token).Distinct();
+            var (agreed, failure) = await CompareAsync(own, [.. longVectors], cancellation).ConfigureAwait(false);
+            if (failure is not null) return failure;
+            pruning.Add(keys.Select(key => key.Token).Distinct(), agreed);
+            pruning.Next = next;
+        }
+
         return null;
     }
 
@@ -163,33 +177,49 @@ internal sealed class PurgeRound(
         return new PurgeReport(PurgeOutcome.Done) { Removed = removed };
     }
 
-    /// <summary>Prunes the version vectors of the local records that all other replicas hold with the same hash.</summary>
-    /// <param name="own">Lists this node's records.</param>
+    /// <summary>Prunes the candidates that all replicas hold with the same hash.</summary>
+    /// <param name="own">Reads this node's records.</param>
     /// <param name="cancellation">Cancels the step.</param>
     private async Task<PurgeReport> PruneAsync(PurgeServer own, CancellationToken cancellation)
     {
         Invariant.Assert(run.Phase == PurgePhase.Remove);
-        var prunedVectors = 0;
-        var from = StartAt(Scope.PruneFrom);
-        while (from is { } start && prunedVectors < PrunedVectorsLimit)
+        var pruning = candidates.PruningIn(run.Id);
+        var hasPrunedVectors = false;
+        foreach (var tokens in pruning.Tokens.Chunk(PurgeServer.PrunedKeysPerPage))
         {
-            var (keys, next) = await own.ToPruneAsync(TokenRange.Of(range), start, cancellation).ConfigureAwait(false);
-            from = next;
-            if (keys.IsEmpty) continue;
-            var offer = new EntryOffer(range, [.. keys.Select(key => key.Token)], [.. keys.Select(key => key.Hash)]);
-            var held = await Task.WhenAll(owners.Select(owner => ask(owner, offer, cancellation))).ConfigureAwait(false);
-            List<(ReplicaId, ReplicaReply)> replies = [.. owners.Zip(held)];
-            if (FailureOf<EntriesWanted>(replies) is { } failure) return failure;
-            var differing = held.SelectMany(reply => ((EntriesWanted)reply).Tokens).ToHashSet();
-            ImmutableArray<PrunedKey> alike = [.. keys.Where(key => !differing.Contains(key.Token))];
-            if (alike.IsEmpty) continue;
-            replies = await BroadcastAsync(owners, new PurgePrune(range, Ticket, alike), cancellation).ConfigureAwait(false);
+            var (agreed, failure) = await CompareAsync(own, [.. tokens], cancellation).ConfigureAwait(false);
+            if (failure is not null) return failure;
+            if (agreed.Count == 0) continue;
+            var command = new PurgePrune(range, Ticket, [.. agreed.Select(pruning.ToPrune)]);
+            var replies = await BroadcastAsync(owners, command, cancellation).ConfigureAwait(false);
             if (FailureOf<PurgeRemoved>(replies) is { } failed) return failed;
-            prunedVectors += alike.Count(key => !key.Actors.IsEmpty);
+            hasPrunedVectors |= command.Keys.Any(key => !key.Actors.IsEmpty);
         }
 
-        var remainder = prunedVectors > RetainedVectorsLimit ? PurgeScope.Empty with { PruneFrom = from } : null;
-        return new PurgeReport(PurgeOutcome.Done) { Remainder = remainder };
+        // Another purge must follow any pruning. Until then, the entries stay in the purge table, and a read with a context that has
+        // them and this purge's number cannot tell that they were pruned.
+        var isComplete = !hasPrunedVectors && pruning.Next is null;
+        return new PurgeReport(PurgeOutcome.Done) { Remainder = isComplete ? null : PurgeScope.Empty with { PruneFrom = pruning.Next } };
+    }
+
+    /// <summary>Reads the prunable records with these tokens, and returns those that all replicas hold with the same hash.</summary>
+    private async Task<(List<PrunableRecord> Agreed, PurgeReport? Failure)> CompareAsync(
+        PurgeServer own, ImmutableArray<ulong> tokens, CancellationToken cancellation)
+    {
+        List<PrunableRecord> agreed = [];
+        for (var comparisons = 0; comparisons < ComparisonsLimit; comparisons++)
+        {
+            var records = own.PrunableAt(tokens);
+            if (records.Count == 0) break;
+            var offer = new EntryOffer(range, [.. records.Select(record => record.Token)], [.. records.Select(record => record.Hash)]);
+            var replies = await BroadcastAsync(owners, offer, cancellation).ConfigureAwait(false);
+            if (FailureOf<EntriesWanted>(replies) is { } failure) return ([], failure);
+            var differing = replies.SelectMany(reply => ((EntriesWanted)reply.Reply).Tokens).ToHashSet();
+            agreed.AddRange(records.Where(record => !differing.Contains(record.Token)));
+            tokens = tokens.RemoveAll(token => !differing.Contains(token));
+        }
+
+        return (agreed, null);
     }
 
     /// <summary>Removes records and then prunes vectors. If pruning fails, the report still counts the removed records.</summary>
@@ -266,7 +296,7 @@ internal sealed class PurgeRound(
     }
 
     private async Task<List<(ReplicaId Member, ReplicaReply Reply)>> BroadcastAsync(
-        ImmutableArray<ReplicaId> recipients, PurgeRequest request, CancellationToken cancellation)
+        ImmutableArray<ReplicaId> recipients, RepairRequest request, CancellationToken cancellation)
     {
         var replies = await Task.WhenAll(recipients.Select(member => ask(member, request, cancellation))).ConfigureAwait(false);
         return [.. recipients.Zip(replies)];

@@ -48,6 +48,9 @@ internal readonly record struct PurgeRole(ulong Digest, bool IsOwner);
 internal sealed class PurgeServer(
     PurgeTable table, IReplicaRows rows, IPurgeStore store, IRateLimiter disk, Func<RepairRange, PurgeRole?> roleOf, MarkRetention marks)
 {
+    /// <summary>Leaves room in a <see cref="PurgePrune"/> for keys that share a token.</summary>
+    public const int PrunedKeysPerPage = PurgePrune.MaximumKeys / 2;
+
     /// <summary>A page ends after the row that exceeds this size, which bounds the response time.</summary>
     private const int PageBytes = 4 * 1024 * 1024;
 
@@ -117,7 +120,7 @@ internal sealed class PurgeServer(
         {
             await disk.SpendAsync(row.Key.Length + row.Value.Length, cancellation).ConfigureAwait(false);
             var outline = RecordOutline.Of(row.Value.Span);
-            if (IsToRemove(row, outline, expiredBy) || ToPrune(row.Value, outline) is not null) return true;
+            if (IsToRemove(row, outline, expiredBy) || ToPrune(row, outline) is not null) return true;
         }
 
         return false;
@@ -133,14 +136,22 @@ internal sealed class PurgeServer(
         foreach (var row in Rows(range, new Token(fromToken)).Where(row => RowKey.IsRecord(row.Key.Span)))
         {
             var token = RowKey.TokenOf(row.Key.Span).Value;
-            if (keys.Count >= PurgePrune.MaximumKeys / 2 && keys[^1].Token != token) return (keys.ToImmutable(), token);
+            if (keys.Count >= PrunedKeysPerPage && keys[^1].Token != token) return (keys.ToImmutable(), token);
             await disk.SpendAsync(row.Key.Length + row.Value.Length, cancellation).ConfigureAwait(false);
-            if (ToPrune(row.Value, RecordOutline.Of(row.Value.Span)) is { } record)
-                keys.Add(new PrunedKey(token, record.Hash(RowKey.KeyOf(row.Key).Span), Pruning.PrunableOf(record)));
+            if (ToPrune(row, RecordOutline.Of(row.Value.Span)) is { } record)
+                keys.Add(new PrunedKey(token, record.Hash, [.. record.Entries.Select(entry => entry.Actor)]));
         }
 
         return (keys.ToImmutable(), null);
     }
+
+    /// <summary>The current local records with these ascending tokens, if a purge may prune them.</summary>
+    public List<PrunableRecord> PrunableAt(ImmutableArray<ulong> tokens) =>
+    [
+        .. TokenLookup.RecordsAt(rows, tokens)
+            .Select(found => ToPrune(found.Row, RecordOutline.Of(found.Row.Value.Span)))
+            .OfType<PrunableRecord>(),
+    ];
 
     /// <summary>True if a purge could remove a record. A record with one live version is not decoded.</summary>
     private bool IsToRemove(StorageRow row, in RecordOutline outline, long? expiredBy)
@@ -156,12 +167,15 @@ internal sealed class PurgeServer(
             && !RegisterCodec.Decode(row.Value).HasUnreachableStamp(expiredBy!.Value);
     }
 
-    /// <summary>Returns the decoded record if a purge could prune it; otherwise null.</summary>
-    private Record? ToPrune(ReadOnlyMemory<byte> row, in RecordOutline outline)
+    /// <summary>Returns null unless a purge should prune the record, or at least note its vector for <see cref="MarkRetention"/>.</summary>
+    private PrunableRecord? ToPrune(StorageRow row, in RecordOutline outline)
     {
         if (outline.IsRegister || (outline.VectorEntries < Pruning.PruneFrom && !outline.HasSupersededRetries)) return null;
-        var record = RecordCodec.Decode(row);
-        return marks.IsToPrune(record) ? record : null;
+        var record = RecordCodec.Decode(row.Value);
+        var entries = Pruning.PrunableOf(record, table.IsFormerMember);
+        return entries.IsEmpty && !marks.IsToPrune(record)
+            ? null
+            : new PrunableRecord(RowKey.TokenOf(row.Key.Span).Value, record.Hash(RowKey.KeyOf(row.Key).Span), entries);
     }
 
     private ReplicaRefusal Overtaken(TokenRange range)

@@ -13,7 +13,8 @@ internal static class SalvageComparison
     /// <param name="salvaged">The replaced node's record.</param>
     /// <param name="stored">The merged record of the cluster's replicas; null if none has the key.</param>
     /// <param name="policy">The key's conflict policy.</param>
-    public static string Compare(Record salvaged, Record? stored, ConflictPolicy policy)
+    /// <param name="isFormerMember">See <see cref="Pruning.IsFormerMember"/>.</param>
+    public static string Compare(Record salvaged, Record? stored, ConflictPolicy policy, Func<ReplicaId, bool> isFormerMember)
     {
         if (stored is null) return SalvageResponse.Uncertain;
         var merged = Record.Merge(stored, salvaged).Resolve(policy);
@@ -22,14 +23,20 @@ internal static class SalvageComparison
         var missed = writes.Where(version => !stored.Vector.Covers(version.Dot)).ToList();
         if (missed.Count == 0) return SalvageResponse.Current;
 
+        // Merging the siblings of a counter, set or map requires their whole pasts.
+        if (salvaged.HasMergeable && salvaged.Vector.Entries.Any(IsPossiblyPruned)) return SalvageResponse.Uncertain;
+
         // A purge closes the dot epochs of the records that it removes, so a key that is created again has only new actors.
         var mayBeRecreated = salvaged.Vector.Entries.All(entry => stored.Vector.CounterOf(entry.Actor) == 0);
         var mayBeSuperseded = missed.Where(version => version.Timestamp <= stored.LatestTimestamp)
-            .Any(version => mayBeRecreated || MayBePruned(version.Dot.Actor, stored.Vector));
+            .Any(version => mayBeRecreated || MayBePruned(version.Dot.Actor, stored.Vector, isFormerMember));
         return mayBeSuperseded ? SalvageResponse.Uncertain : SalvageResponse.Missed;
+
+        bool IsPossiblyPruned(VectorEntry entry) =>
+            stored.Vector.CounterOf(entry.Actor) < entry.Counter && MayBePruned(entry.Actor, stored.Vector, isFormerMember);
     }
 
-    /// <summary>A purge prunes an entry only if the vector has a later dot epoch of the same replica.</summary>
-    private static bool MayBePruned(VersionActor actor, VersionVector vector) =>
-        vector.CounterOf(actor) == 0 && vector.Entries.Any(entry => entry.Actor.Replica == actor.Replica && entry.Actor > actor);
+    /// <summary>An entry of the actor does not rule this out, because an old context can bring it back with a lower counter.</summary>
+    private static bool MayBePruned(VersionActor actor, VersionVector vector, Func<ReplicaId, bool> isFormerMember) =>
+        vector.Entries.Any(entry => Pruning.Obsoletes(entry.Actor, actor, isFormerMember));
 }

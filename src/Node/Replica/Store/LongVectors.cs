@@ -4,8 +4,8 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Tracks the partitions in which this node has written keys with long version vectors, which result from frequent crashes or purges,
-/// or with many retry marks. These partitions are pruned early, without waiting for a repair job.
+/// Tracks the partitions in which this node has written keys with long version vectors, which result from crashes, purges and replaced
+/// members, or with many retry marks. These partitions are pruned early, without waiting for a repair job.
 /// </summary>
 /// <remarks>
 /// <see cref="Note"/> is thread-safe; the other methods allow one caller at a time. Holds at most one entry per partition.

@@ -55,6 +55,9 @@ internal sealed class PurgeTable
 
     public Func<Token, TokenRange> PartitionAround { get; set; } = _ => TokenRange.All;
 
+    /// <inheritdoc cref="Pruning.IsFormerMember"/>
+    public Func<ReplicaId, bool> IsFormerMember { get; set; } = _ => false;
+
     /// <summary>Partitions to purge ahead of schedule. Not durable: the next write to an affected key adds its partition again.</summary>
     public LongVectors LongVectors { get; } = new();
 

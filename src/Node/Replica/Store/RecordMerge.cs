@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -111,7 +112,7 @@ internal sealed class RecordMerge
         if (stored is not null && HasProtectedVersion(stored, written, request)) return Overdue;
 
         var causalContext = request.Supersedes;
-        if (Purges.PrunedOf(token) is { IsEmpty: false } pruned) causalContext = causalContext.Without(pruned.ToHashSet());
+        if (PrunedFrom(token, stored) is { IsEmpty: false } pruned) causalContext = causalContext.Without(pruned.ToHashSet());
         if (AdvanceEpochsIfDataLost(actor, stored, request.Supersedes)) written = written with { Dot = new Dot(ActorOf(token), 1) };
 
         var supersedesAllStored = request.SupersedesLocalVersions || (request.KeepsSiblings && stored?.IsGone(request.ExpiredBy) == true);
@@ -176,7 +177,7 @@ internal sealed class RecordMerge
                 "and cannot take another replica until a purge shortens it"));
         }
 
-        if (Pruning.IsOvergrown(record)) Purges.LongVectors.Note(Purges.PartitionAround(token));
+        if (Pruning.IsOvergrown(record, Purges.IsFormerMember)) Purges.LongVectors.Note(Purges.PartitionAround(token));
         if (Limits.Refuses(stored, record))
             return new WriteOutcome(null, false, new ReplicaRefusal(RefusalReason.TooManySiblings, $"{stored?.Siblings.Length ?? 0}"));
         return new WriteOutcome(record, IsChanged: true);
@@ -214,6 +215,7 @@ internal sealed class RecordMerge
             vector[writer] = new VectorEntry(actor, 0);
         }
 
+        if (count >= Pruning.PruneFrom) return null;
         vector[writer] = new VectorEntry(actor, vector[writer].Counter + 1);
         return RecordCodec.EncodePlain(vector[..count], writer, request.Content(TimestampAfter(before.Timestamp, request)));
     }
@@ -222,7 +224,7 @@ internal sealed class RecordMerge
     public WriteOutcome Store(Token token, Record? stored, Record incoming)
     {
         AdvanceEpochsIfDataLost(ActorOf(token), stored, incoming.Vector);
-        if (Purges.PrunedOf(token) is { IsEmpty: false } pruned) incoming = incoming.Without(pruned);
+        if (PrunedFrom(token, stored) is { IsEmpty: false } pruned) incoming = incoming.Without(pruned);
         if (stored is null) return new WriteOutcome(incoming, IsChanged: true);
         if (Supersedes(incoming, stored)) return new WriteOutcome(incoming, IsChanged: true);
         var merged = Record.Merge(stored, incoming);
@@ -386,6 +388,13 @@ internal sealed class RecordMerge
     private static int CountSuperseded(Record stored, Record written, long? expiredBy) => stored.Versions.Count(version =>
         !version.IsTombstone && version.DroppedValueHash is null && !(version.ExpiresAtUnixMilliseconds <= expiredBy)
         && written.Siblings.All(sibling => sibling.Dot != version.Dot));
+
+    /// <summary>The entries to strip from incoming vectors. Salvage can add a sibling of a pruned actor, which needs its entry.</summary>
+    private ImmutableArray<VersionActor> PrunedFrom(Token token, Record? stored)
+    {
+        var pruned = Purges.PrunedOf(token);
+        return pruned.IsEmpty || stored is null ? pruned : pruned.RemoveRange(stored.Siblings.Select(sibling => sibling.Dot.Actor));
+    }
 
     private VersionActor ActorOf(Token token) => new(_self, _epochs.Of(token));
 

@@ -45,6 +45,7 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
         Loops = new LoopMeter(context.Time);
         Autoscaler = new AutoscalerStatus(context);
         disk.Directory.Purges.PartitionAround = context.PartitionAround;
+        disk.Directory.Purges.IsFormerMember = replica => Pruning.IsFormerMember(context.Ring, replica);
         disk.Gate.Ring = () => context.Ring;
         disk.KeyIndexBuildShare = () => Background.ShareOf(WorkClass.Recovery);
         NodeGauges.Show(this);

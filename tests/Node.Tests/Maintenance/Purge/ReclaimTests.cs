@@ -111,7 +111,7 @@ public sealed class ReclaimTests
     {
         await using var cluster = await OneNode.StartAsync(Manual);
         var record = RecordOf(isDeleted: false, epochs: Pruning.PruneFrom);
-        await StoreAsync(cluster[0], RowsOfPartitionZero(PurgeRound.PrunedVectorsLimit + 100).Select(row => (row, record)));
+        await StoreAsync(cluster[0], RowsOfPartitionZero(PruningCandidates.VectorsLimit + 100).Select(row => (row, record)));
 
         await CompactAsync(cluster[0], cluster[0]);
 

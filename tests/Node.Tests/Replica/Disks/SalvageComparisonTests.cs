@@ -7,6 +7,7 @@ public sealed class SalvageComparisonTests
 {
     private static readonly VersionActor Member = new(new ReplicaId(1), 1);
     private static readonly VersionActor Replaced = new(new ReplicaId(2), 1);
+    private static readonly VersionActor OtherFormer = new(new ReplicaId(3), 1);
     private static readonly Record Common = Write(null, Member, time: 10);
     private static readonly Record Salvaged = Write(Common, Replaced, time: 20);
 
@@ -41,8 +42,8 @@ public sealed class SalvageComparisonTests
 
         foreach (var policy in new[] { ConflictPolicy.Siblings, ConflictPolicy.LastWriteWins })
         {
-            Assert.Equal(SalvageResponse.Missed, SalvageComparison.Compare(salvaged, stored, policy));
-            Assert.Equal(SalvageResponse.Current, SalvageComparison.Compare(salvaged, Record.Merge(stored, salvaged), policy));
+            Assert.Equal(SalvageResponse.Missed, SalvageComparison.Compare(salvaged, stored, policy, IsFormerMember));
+            Assert.Equal(SalvageResponse.Current, SalvageComparison.Compare(salvaged, Record.Merge(stored, salvaged), policy, IsFormerMember));
         }
     }
 
@@ -61,8 +62,31 @@ public sealed class SalvageComparisonTests
     public void Write_whose_vector_entry_was_pruned_should_be_uncertain() =>
         Assert.Equal(SalvageResponse.Uncertain, Compare(Write(Salvaged, Replaced with { Epoch = 2 }, time: 30).Without([Replaced])));
 
+    [Fact]
+    public void Write_of_a_former_member_whose_entry_was_pruned_should_be_uncertain()
+    {
+        var pruned = Write(Write(Salvaged, OtherFormer, time: 30), Member, time: 40).Without([Replaced]);
+
+        Assert.Equal(SalvageResponse.Uncertain, Compare(pruned));
+    }
+
+    [Fact]
+    public void Pruned_entry_that_returned_with_a_lower_counter_should_be_uncertain()
+    {
+        var second = Write(Salvaged, Replaced, time: 25);
+        var stored = Write(Write(Salvaged, OtherFormer, time: 30), Member, time: 40);
+
+        Assert.Equal(SalvageResponse.Uncertain, SalvageComparison.Compare(second, stored, ConflictPolicy.Siblings, IsFormerMember));
+    }
+
+    [Fact]
+    public void Write_that_is_later_than_a_pruned_record_should_be_missed() =>
+        Assert.Equal(SalvageResponse.Missed, Compare(Write(Common, OtherFormer, time: 15)));
+
+    private static bool IsFormerMember(ReplicaId replica) => replica != Member.Replica;
+
     private static string Compare(Record? stored, ConflictPolicy policy = ConflictPolicy.Siblings) =>
-        SalvageComparison.Compare(Salvaged, stored, policy);
+        SalvageComparison.Compare(Salvaged, stored, policy, IsFormerMember);
 
     private static Record Write(Record? seen, VersionActor actor, long time, string contentType = "")
     {
