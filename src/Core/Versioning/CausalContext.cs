@@ -76,11 +76,16 @@ public sealed class ContextSeal
     private readonly byte[] _key;
     private readonly ImmutableArray<ReplicaId> _replicas;
 
+    /// <summary>The inverse of the list, which keeps growing because it includes all former members.</summary>
+    private readonly Dictionary<ulong, uint> _indexes;
+
     /// <summary>Creates a seal from the ring's context key and its append-only list of replica IDs.</summary>
     public ContextSeal(ReadOnlySpan<byte> key, ImmutableArray<ReplicaId> replicas)
     {
         _key = key.ToArray();
         _replicas = replicas;
+        _indexes = new Dictionary<ulong, uint>(replicas.Length);
+        for (var index = 0; index < replicas.Length; index++) _indexes.TryAdd(replicas[index].Value, (uint)index);
     }
 
     /// <summary>True if the ring lists all replicas of a vector; a vector from a newer ring may have others.</summary>
@@ -189,7 +194,7 @@ public sealed class ContextSeal
         // Epoch 0 denotes the agreement actor, regardless of the index.
         if (actor == VersionActor.Agreement) return 0;
         if (actor.Replica == VersionActor.Restore) return RestoreIndex;
-        return _replicas.IndexOf(actor.Replica) is >= 0 and var index ? (uint)index : null;
+        return _indexes.TryGetValue(actor.Replica.Value, out var index) ? index : null;
     }
 
     private void Hash(ReadOnlySpan<byte> text, Span<byte> checksum)

@@ -27,6 +27,7 @@ namespace AkkaKv.Node;
 ///   handoff                    HandoffActor         replays hints to their target nodes
 ///   lane-{replica id} ...      PeerLaneActor        one per other ring member
 ///     loop-1 ...               LoopLaneActor        carries the messages of each other event loop
+///   former-members             FormerMembersActor   rejects the lanes of removed members
 ///   clients                    ClientGateActor      accepts lanes from clients outside the cluster
 ///     {session} ...            ClientLaneActor      one per client
 ///   load                       LoadReporterActor    reports this node's load to the autoscaler
@@ -241,6 +242,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         var ringKeeper = Context.ActorOf(RingKeeperActor.Props(_node, _disk, _peers, _life, _parts.RingChanges), "ring");
         LivenessActor.Start(Context, _node, _peers, _life, _path);
         Context.ActorOf(MembershipActor.Props(_node, _peers, _life), "membership");
+        Context.ActorOf(FormerMembersActor.Props(_node), "former-members");
         return ringKeeper;
     }
 
@@ -269,8 +271,8 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         // Notify the stores first. From then on they reject requests that were routed with an older ring (RingFence).
         foreach (var store in _path.Stores) store.Tell(changed);
         foreach (var lane in _path.Lanes) lane.Tell(changed);
-        // Removed members also get a lane. It carries no requests and only tells the member that it was removed.
-        foreach (var member in changed.Ring.Document.Members)
+        _path.RetainLanes(changed.Ring);
+        foreach (var member in changed.Ring.Members)
         {
             if (member.ReplicaId == _node.Self || _path.LaneOf(member.ReplicaId) is not null) continue;
             var lane = PeerLaneActor.Props(_node, _disk, _peers, _life, _receivers, member);

@@ -34,7 +34,7 @@ namespace AkkaKv.Node;
 /// LaneAck             frees capacity for more frames
 /// LaneFrame           from the peer              -> stores, coordinators, request senders; LaneAck
 /// FrameProgress       counts as a heartbeat      -> LaneAck
-/// RingChanged         releases the requests that were waiting for this ring
+/// RingChanged         releases the requests that were waiting for this ring; without the peer, the next tick stops the lane
 /// LaneTick            sends a heartbeat while the lane is open and not idle, and a hello while it is closed
 /// ConnectionEnded, DisassociatedEvent            close the outbound direction if it used that connection
 /// LoopLaneLost        closes the outbound direction
@@ -58,6 +58,9 @@ internal sealed class PeerLaneActor : LaneActor
 
     // True while the timer runs at the slow rate.
     private bool _isAsleep;
+
+    // True once the supervisor has sent a ring without the peer, and no longer routes requests here.
+    private bool _isRetired;
 
     // The inbound direction. The session is 0 until a hello is accepted.
     private ulong _inboundSession;
@@ -371,6 +374,7 @@ internal sealed class PeerLaneActor : LaneActor
 
     private void OnRing(Ring ring)
     {
+        _isRetired = _peer.IsRemovedFrom(ring);
         _peer.Member = ring.MemberOf(_peer.ReplicaId) ?? _peer.Member;
         _lane.PeerName = _peer.Name;
         // Even an idle lane reports the new ring, and repeats the hello so that both ends check the ring's features and generation.
@@ -392,6 +396,8 @@ internal sealed class PeerLaneActor : LaneActor
             _peers.Sessions.Inbound.TryRemove(_peer.ReplicaId, out _);
             PublishInbound(false, 0);
             if (IsOutboundOpen) CloseOutbound(reason);
+            // The requests that are still in the mailbox are rejected first.
+            if (_isRetired) Self.Tell(PoisonPill.Instance);
             return;
         }
 

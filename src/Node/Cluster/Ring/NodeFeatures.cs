@@ -25,6 +25,9 @@ internal sealed class NodeFeatures(ReplicaId self, PeerProgressFile peerProgress
     private readonly ConcurrentDictionary<ReplicaId, ImmutableArray<NodeFeature>> _outside = new();
     private volatile RingDocument? _ring;
 
+    /// <summary>The ring's present members; null without a ring.</summary>
+    private volatile ReplicaId[]? _members;
+
     /// <summary>The features of this release.</summary>
     public static ImmutableArray<NodeFeature> Own { get; } =
         [.. Enum.GetValues<NodeFeature>().Except([NodeFeature.ProtectedAkkaPort, NodeFeature.Channels])];
@@ -63,6 +66,7 @@ internal sealed class NodeFeatures(ReplicaId self, PeerProgressFile peerProgress
     /// <summary>Sets the current ring.</summary>
     public void Use(RingDocument ring)
     {
+        _members = [.. ring.Members.Where(member => member.IsPresent).Select(member => member.ReplicaId)];
         _ring = ring;
         SoleCopies.Use(ring);
     }
@@ -75,8 +79,7 @@ internal sealed class NodeFeatures(ReplicaId self, PeerProgressFile peerProgress
     }
 
     /// <summary>True if every present member is known to support a feature.</summary>
-    public bool AllKnow(NodeFeature feature) =>
-        _ring is { } ring && ring.Members.All(member => !member.IsPresent || Knows(member.ReplicaId, feature));
+    public bool AllKnow(NodeFeature feature) => _members is { } members && members.All(member => Knows(member, feature));
 
     /// <summary>True if a replica is known to support a feature.</summary>
     public bool Knows(ReplicaId replica, NodeFeature feature) => replica == self

@@ -92,6 +92,17 @@ internal sealed class PeerProgressFile
         }
     }
 
+    /// <summary>Forgets the peers that were removed from the ring. They are rejected regardless of their disks.</summary>
+    public void ForgetRemoved(Ring ring)
+    {
+        lock (_gate)
+        {
+            var removed = _peers.Keys.Where(peer => ring.StateOf(peer) == RingMemberState.Removed).ToList();
+            foreach (var peer in removed) _peers.Remove(peer);
+            _isChanged |= removed.Count > 0;
+        }
+    }
+
     /// <summary>The recorded state of a peer, or null.</summary>
     public PeerMemory? Of(ReplicaId peer)
     {

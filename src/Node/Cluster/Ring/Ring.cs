@@ -36,6 +36,7 @@ internal sealed class Ring
     // Cached fallback nodes. Finding them visits many partitions, and every write needs them while a node is down.
     private readonly ConcurrentDictionary<(int Partition, string DataCenter), ImmutableArray<RingMember>> _fallbacks = new();
     private readonly Dictionary<ReplicaId, RingMember> _members;
+    private readonly RingMember[] _present;
     private readonly Dictionary<ReplicaId, string> _names;
     private readonly Dictionary<ReplicaId, int> _partitionsOf = [];
 
@@ -74,7 +75,8 @@ internal sealed class Ring
         }
 
         _members = document.Members.ToDictionary(member => member.ReplicaId);
-        _names = document.Members.ToDictionary(member => member.ReplicaId, member => UniqueName(member, document.Members));
+        _present = [.. document.Members.Where(member => member.IsPresent)];
+        _names = UniqueNames(document.Members);
         _names.Add(VersionActor.Agreement.Replica, "agreed");
         _names.Add(VersionActor.Restore, "restored");
         DataCenters = document.DataCenters.IsEmpty ? [""] : [.. document.DataCenters.Select(dataCenter => dataCenter.Name)];
@@ -122,7 +124,7 @@ internal sealed class Ring
     public long Epoch => Document.Epoch;
 
     /// <summary>The members that can receive requests, including those that currently own no partition.</summary>
-    public IEnumerable<RingMember> Members => Document.Members.Where(member => member.IsPresent);
+    public IEnumerable<RingMember> Members => _present;
 
     /// <summary>True while any partition is moving to other owners.</summary>
     public bool IsMoving => Document.Partitions.Any(partition => partition.Phase != MovePhase.None);
@@ -301,7 +303,8 @@ internal sealed class Ring
     {
         var seen = _writerIds[partition].ToHashSet();
         var walk = new List<RingMember>();
-        for (var step = 1; step < _owners.Length && seen.Count < _members.Count; step++)
+        var others = _present.Count(member => !seen.Contains(member.ReplicaId));
+        for (var step = 1; step < _owners.Length && walk.Count < others; step++)
         {
             foreach (var member in _owners[(partition + step) % _owners.Length])
             {
@@ -312,8 +315,13 @@ internal sealed class Ring
         return walk;
     }
 
-    private static string UniqueName(RingMember member, ImmutableArray<RingMember> all) =>
-        all.Count(other => other.Name == member.Name) == 1 ? member.Name : $"{member.Name}~{member.ReplicaId.ToString()[..6]}";
+    private static Dictionary<ReplicaId, string> UniqueNames(ImmutableArray<RingMember> members)
+    {
+        var uses = members.CountBy(member => member.Name).ToDictionary();
+        return members.ToDictionary(
+            member => member.ReplicaId,
+            member => uses[member.Name] == 1 ? member.Name : $"{member.Name}~{member.ReplicaId.ToString()[..6]}");
+    }
 
     private static void Validate(RingDocument document)
     {

@@ -150,6 +150,7 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerProgress
         Liveness.Use(ring.Document.ClusterId, members, Monotonic.Milliseconds(context.Time), ring.DataCenterOf);
         Progress.Use(ring.Document.Generation);
         Features.Use(ring.Document);
+        Progress.ForgetRemoved(ring);
     }
 
     /// <summary>Discards the peer state gathered by a terminated actor system.</summary>

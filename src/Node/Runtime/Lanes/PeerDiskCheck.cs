@@ -14,12 +14,16 @@ internal sealed class PeerDiskCheck(NodeContext node, PeerTable peers, LanePeer 
 
     private long SilentMilliseconds => Monotonic.Milliseconds(node.Time) - peer.ReceivedAt;
 
+    /// <summary>The reason for <see cref="LaneVerdict.Removed"/>.</summary>
+    public static string RemovalOf(ReplicaId replica, Ring ring) =>
+        $"replica {replica} was removed from the ring (epoch {ring.Epoch}) and can never rejoin";
+
     /// <summary>Returns the verdict on a hello, or <see cref="LaneVerdict.None"/> if the peer is accepted.</summary>
     public LaneVerdict Check(LaneHello hello, IActorRef sender, out string reason)
     {
         if (peer.IsRemovedFrom(node.Ring))
         {
-            reason = $"replica {peer.ReplicaId} was removed from the ring (epoch {node.Ring!.Epoch}) and can never rejoin";
+            reason = RemovalOf(peer.ReplicaId, node.Ring!);
             return LaneVerdict.Removed;
         }
 

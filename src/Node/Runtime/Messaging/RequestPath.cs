@@ -7,7 +7,7 @@ namespace AkkaKv.Node;
 
 /// <summary>
 /// The actors through which requests pass: this node's coordinators and stores, and the lanes to the other members. The
-/// <see cref="NodeSupervisorActor"/> sets them before the first request arrives, and adds lanes as members join the ring.
+/// <see cref="NodeSupervisorActor"/> sets them before the first request arrives, and keeps one lane for each other member.
 /// </summary>
 internal sealed class RequestPath
 {
@@ -61,6 +61,13 @@ internal sealed class RequestPath
     public void SetLoopLanes(ReplicaId replica, ImmutableArray<IActorRef> lanes) => _loopLanes[replica] = lanes;
 
     public void AddLane(ReplicaId replica, IActorRef lane) => _lanes[replica] = lane;
+
+    /// <summary>Stops routing to the replicas that are no longer members. Their lanes stop themselves when they receive the ring.</summary>
+    public void RetainLanes(Ring ring)
+    {
+        foreach (var replica in _lanes.Keys.Where(replica => ring.MemberOf(replica) is null)) _lanes.TryRemove(replica, out _);
+        foreach (var replica in _loopLanes.Keys.Where(replica => ring.MemberOf(replica) is null)) _loopLanes.TryRemove(replica, out _);
+    }
 
     /// <summary>
     /// The coordinator for a key. All requests for a key go to the same coordinator, which runs on the event loop of the key's store.
