@@ -75,4 +75,19 @@ internal readonly struct WriteIntent
             IsConditional = IsConditional,
             SupersedesAcknowledgedWrites = SupersedesAcknowledgedWrites,
         };
+
+    public UpdateTerms CreateUpdateTerms(CoordinatorEnvironment environment, Ring ring) =>
+        new(ring.Conflicts.Of(Key.Span), environment.ValueBytesLimit, AreOwnersInContact(environment, ring));
+
+    private bool AreOwnersInContact(CoordinatorEnvironment environment, Ring ring)
+    {
+        var isOwner = false;
+        foreach (var owner in ring.WriteOwnerIdsOf(ring.PartitionOf(Token)))
+        {
+            if (owner == environment.Self) isOwner = true;
+            else if (!environment.IsReachable(owner)) return false;
+        }
+
+        return isOwner && !environment.IsCatchingUp(Token);
+    }
 }

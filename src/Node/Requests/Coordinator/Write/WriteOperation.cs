@@ -325,7 +325,7 @@ internal sealed class WriteOperation : Operation
         Coordinator.CancelRequests(this);
         var request = CreateDotRequest();
         request.QuorumSpace = QuorumSpace;
-        if (_write.Request is MergeableUpdate) request.Terms = UpdateTerms.Of(Environment, Ring, _write);
+        if (_write.Request is MergeableUpdate) request.Terms = _write.CreateUpdateTerms(Environment, Ring);
         if (_replication.MayLackMajority) Coordinator.LastMinorityWriteAt = Coordinator.Now;
         if (ProtectedSince() is { } since) request.ProtectedSince = since;
         if (SpansDataCenters && _write.Policy != ConflictPolicy.LastWriteWins) OrderAcrossDataCenters(request);
