@@ -45,6 +45,7 @@ public sealed class GoldenDirectoryTests
     [InlineData("ba17f567")]
     [InlineData("5b5f64d9")]
     [InlineData("9e0339f2")]
+    [InlineData("4492c05b")]
     public async Task Node_should_serve_everything_in_the_directory(string commit)
     {
         using var directory = new TempDirectory();
@@ -153,6 +154,10 @@ public sealed class GoldenDirectoryTests
                 Assert.Equal(2, RecordCodec.Decode(recreated).Siblings.Length);
                 Assert.Equal(["new"], (await kv.GetEntryAsync<string>("recreated")).Siblings);
                 break;
+            case "4492c05b":
+                Assert.Equal("0.5.0", UpgradeLevel.Of(node.Running.Parts.Context.Ring!.Document)?.Version);
+                await CheckMergeableValuesAsync(node);
+                break;
             case "65b98f7":
                 // A restore of the prefix user/1 has succeeded since this one was interrupted.
                 var restore = (await node.Http.GetAsync("/cluster/restore")).Json;
@@ -180,6 +185,26 @@ public sealed class GoldenDirectoryTests
         await CheckCollectionsAsync(node, "paged", 800);
         await CheckBufferedCollectionsAsync(node);
         await CheckTransferAsync(kv);
+    }
+
+    /// <summary>A former member updated the diverged keys during a partition. The busy counter's updates are in the commit log.</summary>
+    private static async Task CheckMergeableValuesAsync(TestNode node)
+    {
+        foreach (var (type, change, value) in new[]
+        {
+            ("counter", """{"add":1}""", "116"),
+            ("set", """{"add":["d"]}""", """["a","c","d"]"""),
+            ("map", """{"put":{"fig":1}}""", """{"apple":4,"fig":1,"plum":3}"""),
+        })
+        {
+            var diverged = node.Running.Parts.Disk.Stores.Single().Get(RowKey.Of(Encoding.UTF8.GetBytes($"diverged/{type}")))!.Value;
+            Assert.Equal(2, RecordCodec.Decode(diverged).Siblings.Length);
+            foreach (var prefix in new[] { "merged", "diverged", "strong" })
+                Assert.Equal(value, (await node.Http.PostAsync($"/kv:update?key={prefix}/{type}", $$"""{"{{type}}":{{change}}}""")).Text);
+        }
+
+        var retry = ("X-AkkaKv-Write-Id", $"{200:x32}-1;retry");
+        Assert.Equal("200", (await node.Http.PostAsync("/kv:update?key=busy", """{"counter":{"add":1}}""", retry)).Text);
     }
 
     private static void CheckNodeLimitsAndBackupMarks(TestNode node)
