@@ -38,7 +38,7 @@ internal sealed record MergeableWrite
 
     public ConflictPolicy Policy { get; init; }
 
-    /// <summary>True if all owners of the key are in contact, so that other attempts of earlier updates have arrived.</summary>
+    /// <summary>True if all members are in contact, so that other attempts of earlier updates have arrived.</summary>
     public bool IsSettled { get; init; } = true;
 
     private WriteId Id => Update.WriteId!.Value;

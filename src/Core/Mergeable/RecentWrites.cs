@@ -28,7 +28,7 @@ internal readonly record struct RecentWrite(WriteKey Key, Dot Dot, long AppliedA
 /// <para>A writer is reused only after an update that had one attempt. An update with several attempts is therefore its writer's last, and
 /// each replica that applied one remembers it, however many other writes follow.</para>
 /// <para>An entry must stay until the attempts on other replicas have been merged, so age alone cannot expire it. It takes two writes at
-/// which all owners were in contact: one at least <see cref="HorizonSeconds"/> after the entry, and another that much later, with no
+/// which all members were in contact: one at least <see cref="HorizonSeconds"/> after the entry, and another that much later, with no
 /// outage noticed in between.</para>
 /// </remarks>
 /// <param name="Entries">Oldest first.</param>
@@ -53,7 +53,7 @@ internal sealed record RecentWrites(RecentWrite[] Entries)
     /// <summary>The time of a write since which no outage has been noticed, in Unix seconds; 0 if there is none.</summary>
     public long Checkpoint { get; init; }
 
-    /// <summary>True from a write during an outage until the owners have been in contact for <see cref="HorizonSeconds"/>.</summary>
+    /// <summary>True from a write during an outage until the members have been in contact for <see cref="HorizonSeconds"/>.</summary>
     public bool HasOutage { get; init; }
 
     public static RecentWrites Merge(IReadOnlyList<RecentWrites> all)
@@ -85,9 +85,9 @@ internal sealed record RecentWrites(RecentWrite[] Entries)
     /// <summary>The time before which a write at this time lets things expire, in Unix seconds.</summary>
     public long ExpiredBefore(long now, bool isSettled) => IsCheckpointDue(now, isSettled) ? Checkpoint - HorizonSeconds : long.MinValue;
 
-    /// <summary>Notes whether the owners are in contact, and removes the entries that have expired.</summary>
+    /// <summary>Notes whether the members are in contact, and removes the entries that have expired.</summary>
     /// <param name="now">Unix time in seconds.</param>
-    /// <param name="isSettled">True if all owners of the key are in contact.</param>
+    /// <param name="isSettled">True if all members are in contact.</param>
     public RecentWrites At(long now, bool isSettled)
     {
         if (!isSettled) return this with { Checkpoint = 0, HasOutage = true };

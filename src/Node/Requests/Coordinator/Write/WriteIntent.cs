@@ -77,17 +77,16 @@ internal readonly struct WriteIntent
         };
 
     public UpdateTerms CreateUpdateTerms(CoordinatorEnvironment environment, Ring ring) =>
-        new(ring.Conflicts.Of(Key.Span), environment.ValueBytesLimit, AreOwnersInContact(environment, ring));
+        new(ring.Conflicts.Of(Key.Span), environment.ValueBytesLimit, AreMembersInContact(environment, ring));
 
-    private bool AreOwnersInContact(CoordinatorEnvironment environment, Ring ring)
+    /// <summary>Any unreachable member may hold an attempt, because it may have coordinated one as a fallback node.</summary>
+    private bool AreMembersInContact(CoordinatorEnvironment environment, Ring ring)
     {
-        var isOwner = false;
-        foreach (var owner in ring.WriteOwnerIdsOf(ring.PartitionOf(Token)))
+        foreach (var member in ring.Document.Members)
         {
-            if (owner == environment.Self) isOwner = true;
-            else if (!environment.IsReachable(owner)) return false;
+            if (member.IsPresent && member.ReplicaId != environment.Self && !environment.IsReachable(member.ReplicaId)) return false;
         }
 
-        return isOwner && !environment.IsCatchingUp(Token);
+        return ring.WriteOwnerIdsOf(ring.PartitionOf(Token)).Contains(environment.Self) && !environment.IsCatchingUp(Token);
     }
 }
