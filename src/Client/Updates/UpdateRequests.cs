@@ -107,8 +107,8 @@ internal sealed class UpdateRequests(IAkkaKvClient client, LastWrites lastWrites
     private static bool IsRejectedByStrongKey(WriteRequest write, ClientReply reply) =>
         write.Condition.Kind == WriteConditionKind.None && reply is PreconditionFailed;
 
-    /// <summary>The version of an ordinary key is a vector, such as <c>[n1,7]</c>. That of a strong key is a number.</summary>
-    private static bool IsVector(string version) => version.StartsWith('[');
+    /// <summary>The version of an ordinary key is like <c>[n1,7]</c> or <c>+[n1,2]</c>. That of a strong key is a number.</summary>
+    private static bool IsVector(string version) => version.EndsWith(']');
 
     private static bool IsStrong(ClientReply read) => read is Found { IsSloppy: false } found && !IsVector(found.Version);
 

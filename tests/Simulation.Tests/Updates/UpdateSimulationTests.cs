@@ -9,6 +9,11 @@ public sealed class UpdateSimulationTests(ITestOutputHelper output)
         output, "update", 40, (seed, trace) => UpdateRun.Run(seed, UpdateBug.None, trace),
         "update acknowledged", "update conflicted", "update read sloppily", "update resent without its condition");
 
+    /// <summary>In this seed, a client's first write of a key becomes a sibling, and its next read misses both.</summary>
+    [Fact]
+    public void Update_should_build_on_a_first_write_that_became_a_sibling() =>
+        Assert.Contains("update acknowledged", UpdateRun.Run(297, UpdateBug.None, trace: null).Keys);
+
     [Fact]
     public void Checker_should_find_an_update_that_ignores_its_clients_last_write() =>
         Find(UpdateBug.LastWriteForgotten, "did not build on");
