@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.TestKit.Xunit2;
 using AkkaKv.Protocol;
-using AkkaKv.Testing;
 
 namespace AkkaKv.Node.Tests;
 
