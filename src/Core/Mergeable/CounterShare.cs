@@ -28,6 +28,9 @@ internal sealed record CounterShare(VersionActor Actor, ulong First, CounterRun[
     /// <summary>Up to this dot counter, the canceled additions have been subtracted from the runs, and no more are accepted.</summary>
     public ulong FinalUpTo { get; init; }
 
+    /// <summary>The latest dot counter to which the share of a pruned actor was added; 0 if there is none.</summary>
+    public ulong InheritedUpTo { get; init; }
+
     public ulong Last => Runs[^1].Last;
 
     public Int128 Total
@@ -53,11 +56,22 @@ internal sealed record CounterShare(VersionActor Actor, ulong First, CounterRun[
             if (lineage.FirstSuccessor(share.Actor, dot => !isPruned(dot.Actor)) is not { } heir) continue;
             var index = kept.FindIndex(other => other.Actor == heir.Actor && other.First <= heir.Counter && heir.Counter <= other.Last);
             if (index < 0) continue;
-            kept[index] = kept[index].Collapse(heir.Counter, share.Total);
+            var inheritedUpTo = Math.Max(kept[index].InheritedUpTo, heir.Counter);
+            kept[index] = kept[index].Collapse(heir.Counter, share.Total) with { InheritedUpTo = inheritedUpTo };
             kept.Remove(share);
         }
 
         return [.. kept];
+    }
+
+    /// <summary>True if some shares lack that of an actor because a successor has inherited it, not because it was deleted.</summary>
+    /// <remarks>The vector cannot tell, because a replica that missed the purge can bring the actor's entry back.</remarks>
+    public static bool IsInherited(VersionActor actor, CounterShare[] shares, Lineage lineage)
+    {
+        return !Array.Exists(shares, share => share.Actor == actor) && lineage.FirstSuccessor(actor, HasInherited) is not null;
+
+        bool HasInherited(Dot heir) =>
+            Array.Exists(shares, share => share.Actor == heir.Actor && share.First <= heir.Counter && heir.Counter <= share.InheritedUpTo);
     }
 
     public bool CanCancel(ulong counter) => counter >= First && counter > FinalUpTo && counter <= Last;

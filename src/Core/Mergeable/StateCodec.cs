@@ -107,7 +107,8 @@ internal static class StateCodec
     private static void WriteShare(StateWriter writer, CounterShare share)
     {
         writer.Dot(new Dot(share.Actor, share.First));
-        writer.Number(share.FinalUpTo);
+        writer.Flagged((long)share.FinalUpTo, share.InheritedUpTo > 0);
+        if (share.InheritedUpTo > 0) writer.Number(share.InheritedUpTo);
         writer.Count(share.Runs.Length);
         var previous = share.First - 1;
         foreach (var run in share.Runs)
@@ -131,11 +132,17 @@ internal static class StateCodec
         for (var i = 0; i < shares.Length; i++)
         {
             var first = reader.Dot(lineage);
-            var finalUpTo = reader.Number();
+            var (finalUpTo, hasInherited) = reader.Flagged();
+            var inheritedUpTo = hasInherited ? reader.Number() : 0;
             var runs = ReadRuns(ref reader, first.Counter);
             var canceled = new CanceledAddition[reader.Count()];
             for (var j = 0; j < canceled.Length; j++) canceled[j] = new CanceledAddition(reader.Number(), (long)reader.Signed());
-            shares[i] = new CounterShare(first.Actor, first.Counter, runs) { FinalUpTo = finalUpTo, Canceled = canceled };
+            shares[i] = new CounterShare(first.Actor, first.Counter, runs)
+            {
+                FinalUpTo = (ulong)finalUpTo,
+                InheritedUpTo = inheritedUpTo,
+                Canceled = canceled,
+            };
         }
 
         return shares;

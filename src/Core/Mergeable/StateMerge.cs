@@ -102,7 +102,8 @@ internal static class StateMerge
             merged[write.Dot.Actor] = merged[write.Dot.Actor].Cancel([new CanceledAddition(write.Dot.Counter, write.Amount)]);
         return [.. merged.Values];
 
-        bool IsPruned(VersionActor actor) => branches.Any(branch => lineage.IsPrunedFrom(branch.Past, actor));
+        bool IsPruned(VersionActor actor) => branches.Any(branch =>
+            lineage.IsPrunedFrom(branch.Past, actor) || CounterShare.IsInherited(actor, branch.State.Shares, lineage));
 
         ulong DeletedUpTo(VersionActor actor) => branches
             .Select((branch, index) => Array.Find(sharesOf[index], share => share.Actor == actor) is { } share

@@ -18,6 +18,7 @@ internal sealed class MergeableHistory(int seed, MergeableType type, bool hasRet
     private readonly MergeableReplica[] _replicas = [new(1), new(2), new(3), new(4)];
     private readonly ImmutableHashSet<Operation>[] _known = [[], [], [], []];
     private readonly List<MergeableUpdate> _sent = [];
+    private readonly Dictionary<string, MergeableUpdate> _retriedNames = [];
     private int _steps;
 
     /// <summary>The states that can still be in flight: those since the last purge.</summary>
@@ -33,7 +34,7 @@ internal sealed class MergeableHistory(int seed, MergeableType type, bool hasRet
         switch (_random.Next(20))
         {
             case < 8: Apply(index, NewUpdate()); break;
-            case < 10 when hasRetries && _sent.Count > 0: Apply(index, RetryOf(Pick(_sent))); break;
+            case < 10 when hasRetries && _sent.Count > 0: Retry(index, Pick(_sent)); break;
             case < 10 when !hasRetries: Delete(index); break;
             case < 16 when Snapshots.Count > 0: Receive(index, Pick(Snapshots)); break;
             case < 18: replica.BeginEpoch(); break;
@@ -70,8 +71,6 @@ internal sealed class MergeableHistory(int seed, MergeableType type, bool hasRet
         Assert.Null(replica.Update(EmptyUpdate()));
         return replica.Record!;
     }
-
-    private static MergeableUpdate RetryOf(MergeableUpdate update) => update with { WriteId = update.WriteId!.Value.AsRetry() };
 
     private static List<(string Name, long Value)> WritesOf(MergeableUpdate update) => update switch
     {
@@ -122,6 +121,15 @@ internal sealed class MergeableHistory(int seed, MergeableType type, bool hasRet
         var removed = AllWrites(context?.Known ?? known).Where(write => update.Removals.Contains(write.Name));
         var replaced = AllWrites(known).Where(write => type != MergeableType.Counter && written.Exists(own => own.Name == write.Name));
         _known[index] = known.Add(new Operation(id, _steps, written, [.. removed, .. replaced]));
+    }
+
+    /// <summary>Retried writes of the same name can replace each other, and then either may stay. The model avoids that case.</summary>
+    private void Retry(int index, MergeableUpdate update)
+    {
+        var names = type == MergeableType.Counter ? [] : WritesOf(update).ConvertAll(write => write.Name);
+        if (names.Exists(name => _retriedNames.GetValueOrDefault(name, update) != update)) return;
+        foreach (var name in names) _retriedNames[name] = update;
+        Apply(index, update with { WriteId = update.WriteId!.Value.AsRetry() });
     }
 
     private void Delete(int index)

@@ -21,6 +21,9 @@ public abstract record MergeableUpdate : WriteRequest
     /// <summary>The key's new time to live, from 1 ms to 36,500 days; null to keep its expiry.</summary>
     public TimeSpan? TimeToLive { get; init; }
 
+    /// <summary>Other updates of the key, which its coordinator applies after this one in the same write. Not serialized.</summary>
+    internal ImmutableArray<MergeableUpdate> Followers { get; init; } = [];
+
     internal abstract MergeableType Type { get; }
 
     /// <summary>The members or fields to remove.</summary>

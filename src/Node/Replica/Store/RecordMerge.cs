@@ -125,15 +125,32 @@ internal sealed class RecordMerge
         return WithinLimits(token, stored, record) with { Superseded = superseded };
     }
 
-    /// <summary>Applies an update to the merged siblings. The result is one sibling that supersedes them.</summary>
+    /// <summary>Applies an update and its followers, or none of them.</summary>
     private WriteOutcome Update(Token token, Record? stored, MergeableUpdate update, AssignDotRequest request, ulong registerStamp)
     {
         if (stored is not null && !request.CanCheckExpiry && stored.DependsOnClock())
             return new WriteOutcome(null, false, new ReplicaRefusal(RefusalReason.Unconfirmed, "its clock is off, and the key can expire"));
+        if (stored is not null && HasProtectedVersion(stored, written: null, request)) return Overdue;
 
         var actor = ActorOf(token);
-        var past = stored?.Vector ?? VersionVector.Empty;
         if (AdvanceEpochsIfDataLost(actor, stored, request.Supersedes)) actor = ActorOf(token);
+        var outcome = ApplyUpdate(actor, stored, update, request, registerStamp);
+        var evictions = outcome.Evictions;
+        foreach (var follower in update.Followers)
+        {
+            if (outcome.Failure is not null) break;
+            outcome = ApplyUpdate(actor, outcome.Record, follower, request, registerStamp: 0);
+            evictions += outcome.Evictions;
+        }
+
+        return outcome.Failure is null ? WithinLimits(token, stored, outcome.Record!) with { Evictions = evictions } : outcome;
+    }
+
+    /// <summary>Applies one update to the merged siblings. The result is one sibling that supersedes them.</summary>
+    private WriteOutcome ApplyUpdate(
+        VersionActor actor, Record? stored, MergeableUpdate update, AssignDotRequest request, ulong registerStamp)
+    {
+        var past = stored?.Vector ?? VersionVector.Empty;
         if (request.Observed.PreviousDot != default) update = update with { WriteId = update.WriteId!.Value.AsRetry() };
         var written = new Sibling
         {
@@ -142,7 +159,6 @@ internal sealed class RecordMerge
             Timestamp = TimestampAfter(stored?.LatestTimestamp ?? default, request),
             ContentType = update.Type.ContentType(),
         };
-        if (stored is not null && HasProtectedVersion(stored, written, request)) return Overdue;
 
         var terms = request.Terms!;
         var write = new MergeableWrite
@@ -163,7 +179,7 @@ internal sealed class RecordMerge
         written = written with { Value = outcome.State, ExpiresAtUnixMilliseconds = outcome.ExpiresAtUnixMilliseconds };
         var record = Supersede(stored, past, ownDot: default, written, registerStamp);
         Invariant.Assert(record.Siblings is [var only] && only.Dot == write.Dot);
-        return WithinLimits(token, stored, record) with { Evictions = outcome.Evictions };
+        return new WriteOutcome(record, IsChanged: true) { Evictions = outcome.Evictions };
     }
 
     /// <summary>Accepts the record that a write has produced, unless its vector or its siblings exceed a limit.</summary>
@@ -370,11 +386,11 @@ internal sealed class RecordMerge
     private HybridTimestamp TimestampAfter(HybridTimestamp superseded, AssignDotRequest request) =>
         _clock.Next(superseded > request.EarliestTimestamp ? superseded : request.EarliestTimestamp);
 
-    private bool HasProtectedVersion(Record stored, Sibling written, AssignDotRequest request)
+    private bool HasProtectedVersion(Record stored, Sibling? written, AssignDotRequest request)
     {
         foreach (var sibling in stored.Siblings)
         {
-            if (IsProtected(sibling.Dot, sibling.Timestamp, request) && !sibling.IsSameWriteAs(written)) return true;
+            if (IsProtected(sibling.Dot, sibling.Timestamp, request) && written?.IsSameWriteAs(sibling) != true) return true;
         }
 
         return false;

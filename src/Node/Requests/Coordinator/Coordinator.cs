@@ -148,8 +148,8 @@ internal sealed class Coordinator : IRegisterPort
             return;
         }
 
-        // The router did not know that the key is now strong, and strong keys need write IDs that carry a timestamp.
-        if (request is WriteRequest routed && !RegisterWriters.HasTimestamp(routed.WriteId) && Ring.Conflicts.IsStrong(routed.Key.Span))
+        // The key has become strong since the request was prepared for an ordinary key.
+        if (request is WriteRequest routed && !FitsStrongKey(routed) && Ring.Conflicts.IsStrong(routed.Key.Span))
         {
             _port.Reply(ticket, new StaleRing(Ring.Epoch));
             return;
@@ -254,6 +254,9 @@ internal sealed class Coordinator : IRegisterPort
         operation.Begin();
         ScheduleCheck(operation, Now);
     }
+
+    private static bool FitsStrongKey(WriteRequest write) =>
+        RegisterWriters.HasTimestamp(write.WriteId) && write is not MergeableUpdate { Followers.IsEmpty: false };
 
     private void Deliver(ulong number, ReplicaReply reply)
     {

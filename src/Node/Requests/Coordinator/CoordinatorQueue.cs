@@ -4,8 +4,8 @@ namespace AkkaKv.Node;
 
 /// <summary>Owns a <see cref="Node.Coordinator"/>, and makes its requests with large rows wait. Not thread-safe.</summary>
 /// <remarks>
-/// A request passes the <see cref="SiblingPacer"/> and then the <see cref="LargeReadWindow"/>. Most wait in neither. The queue is the
-/// coordinator's port, so that it sees every message that ends a wait.
+/// A request passes the <see cref="UpdateCombiner"/>, the <see cref="SiblingPacer"/> and then the <see cref="LargeReadWindow"/>. Most wait
+/// in none of them. The queue is the coordinator's port, so that it sees every message that ends a wait.
 /// </remarks>
 internal sealed class CoordinatorQueue : ICoordinatorPort
 {
@@ -13,6 +13,7 @@ internal sealed class CoordinatorQueue : ICoordinatorPort
     private readonly IRequestHost _host;
     private readonly ICoordinatorPort _port;
     private readonly Admission _admission;
+    private readonly UpdateCombiner _updates;
     private readonly SiblingPacer _pacer;
     private readonly LargeReadWindow _largeReads;
     private readonly Func<ulong, IProtocolMessage?> _requestOf;
@@ -27,6 +28,7 @@ internal sealed class CoordinatorQueue : ICoordinatorPort
         _requestOf = requestOf;
         _admission = host.Admission;
         _coordinator = new Coordinator(new CoordinatorEnvironment(settings, host), this);
+        _updates = new UpdateCombiner(EstimateBytes, settings.RequestLimit);
         _pacer = new SiblingPacer(EstimateBytes, new SpareRate(() => host.BusyTime), settings.RequestLimit);
         _largeReads = new LargeReadWindow(settings.LargeReadBytes, settings.RequestLimit);
     }
@@ -50,6 +52,7 @@ internal sealed class CoordinatorQueue : ICoordinatorPort
     /// <inheritdoc cref="Coordinator.Start"/>
     public void Add(ulong ticket, IProtocolMessage request, long deadline)
     {
+        if (request is MergeableUpdate update && IsOrdinary(update) && _updates.TryHold(new(ticket, update, deadline))) return;
         var mayAddSibling = request is WriteRequest write && _coordinator.Ring is { } ring && MayAddSibling(write, ring);
         if ((mayAddSibling || _pacer.HasKeys) && request is ClientRequest single)
         {
@@ -64,13 +67,14 @@ internal sealed class CoordinatorQueue : ICoordinatorPort
     public void Advance()
     {
         if (_pacer.HasWaiting) AdvancePacedRequests();
-        while (_largeReads.HasWaiting && _largeReads.TryStart(_coordinator.Now, out var read))
+
+        // A large update that is rejected at once lets further updates start.
+        do
         {
-            if (TryPaceInstead(read)) continue;
-            _startingRead = read.Ticket;
-            _coordinator.Start(read.Ticket, read.Request, read.Deadline);
-            _startingRead = null;
+            while (_updates.TryTake(out var next)) StartUnlessLarge(next.Ticket, next.Update, next.Deadline);
+            AdvanceLargeReads();
         }
+        while (_updates.HasReady);
     }
 
     /// <inheritdoc cref="Coordinator.Sweep"/>
@@ -101,9 +105,11 @@ internal sealed class CoordinatorQueue : ICoordinatorPort
     {
         _largeReads.OnAnswered(ticket);
         _pacer.OnAnswered(ticket);
+        if (!_updates.OnResponse(ticket, reply, out var followers)) return;
         if (SiblingPacer.ShowsSiblings(reply) && _requestOf(ticket) is ClientRequest request)
             reply = _pacer.OnResponse(request, reply, _coordinator.Now);
         _port.Reply(ticket, reply);
+        foreach (var follower in followers) _port.Reply(follower.Ticket, reply);
     }
 
     private static bool MayAddSibling(WriteRequest write, Ring ring)
@@ -112,6 +118,19 @@ internal sealed class CoordinatorQueue : ICoordinatorPort
         if (write is MergeableUpdate || write.Condition.Kind != WriteConditionKind.None || ring.Conflicts.IsStrong(key)) return false;
         var policy = ring.Conflicts.Of(key);
         return policy == ConflictPolicy.KeepConcurrent || (policy != ConflictPolicy.LastWriteWins && !write.Context.IsEmpty);
+    }
+
+    private bool IsOrdinary(ClientRequest request) => Ring?.Conflicts.IsStrong(request.Key.Span) == false;
+
+    private void AdvanceLargeReads()
+    {
+        while (_largeReads.HasWaiting && _largeReads.TryStart(_coordinator.Now, out var read))
+        {
+            if (TryPaceInstead(read)) continue;
+            _startingRead = read.Ticket;
+            _coordinator.Start(read.Ticket, read.Request, read.Deadline);
+            _startingRead = null;
+        }
     }
 
     /// <summary>Returns a read to the pacer if its key has shown many siblings while it waited.</summary>

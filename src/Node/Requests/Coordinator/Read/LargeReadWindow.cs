@@ -48,11 +48,11 @@ internal sealed class LargeReadWindow(long limitBytes, int waitingLimit)
     public bool HasWaiting => _waiting.Count > 0;
 
     /// <summary>
-    /// True for the requests that return a value. The other steps of a transaction, and its reads of hidden keys, must not wait: the reads
-    /// in the window may be waiting for its intents.
+    /// True for the requests that return a value, and for updates, which copy one however small they are. The other steps of a transaction,
+    /// and its reads of hidden keys, must not wait: the reads in the window may be waiting for its intents.
     /// </summary>
     public static bool AppliesTo(ClientRequest request) =>
-        request is Get or ReadKey { IsValidation: false } && !TransactionKeys.Contains(request.Key.Span);
+        request is Get or MergeableUpdate or ReadKey { IsValidation: false } && !TransactionKeys.Contains(request.Key.Span);
 
     /// <summary>Returns false if too many reads are waiting.</summary>
     public bool TryEnqueue(LargeRead read)
