@@ -105,18 +105,19 @@ internal static class StateMerge
         bool IsPruned(VersionActor actor) => branches.Any(branch =>
             lineage.IsPrunedFrom(branch.Past, actor) || CounterShare.IsInherited(actor, branch.State.Shares, lineage));
 
-        ulong DeletedUpTo(VersionActor actor) => branches
-            .Select((branch, index) => Array.Find(sharesOf[index], share => share.Actor == actor) is { } share
-                ? share.First - 1
-                : branch.Past.CounterOf(actor))
-            .Max();
+        ulong DeletedUpTo(VersionActor actor) => Enumerable.Range(0, branches.Count).Max(index => DeletedIn(index, actor));
+
+        ulong DeletedIn(int index, VersionActor actor) =>
+            Array.Find(sharesOf[index], share => share.Actor == actor)?.First - 1 ?? branches[index].Past.CounterOf(actor);
 
         bool Counts(Dot dot) => applied.Contains(dot) && merged.TryGetValue(dot.Actor, out var share) && share.CanCancel(dot.Counter);
 
-        bool IsDeleted(Dot dot) => !IsPruned(dot.Actor) && dot.Counter <= DeletedUpTo(dot.Actor);
+        // A sibling that has seen the addition itself has already decided whether it counts.
+        bool IsDeletedAs(Dot copy, Dot addition) => Enumerable.Range(0, branches.Count).Any(index =>
+            copy.Counter <= DeletedIn(index, copy.Actor) && !lineage.HasSeen(branches[index].Past, addition));
 
         // The lowest dot counts, so replicas that know different attempts never cancel all of them.
-        bool IsSurplus(RecentWrite write) =>
-            Counts(write.Dot) && duplicates.CopiesOf(write.Dot).Any(copy => IsDeleted(copy) || (copy < write.Dot && Counts(copy)));
+        bool IsSurplus(RecentWrite write) => Counts(write.Dot)
+            && duplicates.CopiesOf(write.Dot).Any(copy => IsDeletedAs(copy, write.Dot) || (copy < write.Dot && Counts(copy)));
     }
 }
