@@ -41,6 +41,10 @@ internal readonly record struct Element(ReadOnlyMemory<byte> Name, Dot Dot, Hybr
         return low;
     }
 
+    /// <summary>Those of some sorted elements that have this name.</summary>
+    public static ReadOnlySpan<Element> Named(ReadOnlySpan<Element> elements, ReadOnlySpan<byte> name) =>
+        Leading(elements[FirstFrom(elements, name)..], name);
+
     /// <summary>The leading elements that have this name.</summary>
     public static ReadOnlySpan<Element> Leading(ReadOnlySpan<Element> elements, ReadOnlySpan<byte> name)
     {

@@ -5,6 +5,8 @@ namespace AkkaKv.Protocol;
 /// <summary>Applies the removals, additions and puts of an update to sorted elements.</summary>
 internal static class ElementEdits
 {
+    private const int ElementsPerName = 8;
+
     /// <summary>The names that an update removes, in UTF-8 and in order.</summary>
     public static ReadOnlyMemory<byte>[] RemovedNames(MergeableUpdate update)
     {
@@ -72,8 +74,7 @@ internal static class ElementEdits
     {
         if (written.Length == 0) return elements;
         var replaced = 0;
-        foreach (var element in written)
-            replaced += Element.Leading(elements.AsSpan(Element.FirstFrom(elements, element.Name.Span)), element.Name.Span).Length;
+        foreach (var element in written) replaced += Element.Named(elements, element.Name.Span).Length;
 
         var result = new Element[elements.Length - replaced + written.Length];
         ReadOnlySpan<Element> rest = elements;
@@ -88,6 +89,15 @@ internal static class ElementEdits
         }
 
         rest.CopyTo(result.AsSpan(target));
+        return result;
+    }
+
+    /// <summary>Inserts sorted elements beside the others of their names. If a name has too many, the new one replaces them.</summary>
+    public static Element[] PutBeside(Element[] elements, Element[] written)
+    {
+        var beside = written.ToLookup(element => Element.Named(elements, element.Name.Span).Length < ElementsPerName);
+        Element[] result = [.. Put(elements, [.. beside[false]]), .. beside[true]];
+        Array.Sort(result, Element.Order);
         return result;
     }
 

@@ -115,7 +115,13 @@ internal sealed record MergeableWrite
         state = state with { Writes = state.Writes.With(new RecentWrite(key, Dot, NowSeconds, amount, Id.IsRetry)) };
         if (Update is UpdateCounter) return AddToCounter(state, amount);
         if (!Update.Removals.IsEmpty) state = Remove(state, stored);
-        return state with { Elements = ElementEdits.Put(state.Elements, ElementEdits.Written(Update, Dot, Timestamp)) };
+
+        // A merge may cancel a retry, because its first attempt was removed elsewhere. What the retry had replaced would then be lost.
+        var written = ElementEdits.Written(Update, Dot, Timestamp);
+        return state with
+        {
+            Elements = Id.IsRetry ? ElementEdits.PutBeside(state.Elements, written) : ElementEdits.Put(state.Elements, written),
+        };
     }
 
     private MergeableState Remove(MergeableState state, Record? stored)

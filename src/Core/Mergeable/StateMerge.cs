@@ -45,39 +45,34 @@ internal static class StateMerge
         {
             var sameName = Element.Leading(rest, rest[0].Name.Span);
             rest = rest[sameName.Length..];
-
-            // Two updates with several attempts can each replace the other on different replicas. That must not remove their name.
-            var count = kept.Count;
-            Keep(sameName, keepsReplacedCopies: false);
-            if (kept.Count == count) Keep(sameName, keepsReplacedCopies: true);
+            var candidates = sameName.ToArray().DistinctBy(element => element.Dot).Where(element => !IsRemoved(element)).ToList();
+            kept.AddRange(WithoutRemovedCopies(candidates, branches, lineage, duplicates));
         }
 
         return [.. kept];
 
-        void Keep(ReadOnlySpan<Element> sameName, bool keepsReplacedCopies)
-        {
-            for (var i = 0; i < sameName.Length; i++)
-            {
-                var element = sameName[i];
-                if (i > 0 && sameName[i - 1].Dot == element.Dot) continue;
-                if (!branches.Any(branch => HasRemoved(branch, element) && !(keepsReplacedCopies && HasReplacedCopy(branch, element))))
-                    kept.Add(element);
-            }
-        }
-
-        bool HasRemoved(Branch branch, Element element) =>
-            duplicates.HasSeen(branch.Past, element.Dot, lineage) && !Holds(branch.State.Elements, element, duplicates);
-
-        bool HasReplacedCopy(Branch branch, Element element) =>
-            !lineage.HasSeen(branch.Past, element.Dot) && !Named(branch.State.Elements, element.Name.Span).IsEmpty;
+        bool IsRemoved(Element element) =>
+            branches.Any(branch => lineage.HasSeen(branch.Past, element.Dot) && !Holds(branch, element, duplicates));
     }
 
-    private static ReadOnlySpan<Element> Named(Element[] elements, ReadOnlySpan<byte> name) =>
-        Element.Leading(elements.AsSpan(Element.FirstFrom(elements, name)), name);
-
-    private static bool Holds(Element[] elements, Element wanted, DuplicateAttempts duplicates)
+    /// <summary>Drops the elements of one name whose update a sibling has removed or replaced under another dot.</summary>
+    private static List<Element> WithoutRemovedCopies(
+        List<Element> candidates, IReadOnlyList<Branch> branches, Lineage lineage, DuplicateAttempts duplicates)
     {
-        foreach (var element in Named(elements, wanted.Name.Span))
+        var kept = candidates.FindAll(element => duplicates.CopiesOf(element.Dot).Length == 0 || !RemoversOf(element).Any());
+        if (kept.Count > 0) return kept;
+
+        // Two updates with several attempts can each replace the other on different replicas. That must not remove their name.
+        return candidates.FindAll(element =>
+            RemoversOf(element).All(branch => candidates.Exists(replacement => Holds(branch, replacement, duplicates))));
+
+        IEnumerable<Branch> RemoversOf(Element element) =>
+            branches.Where(branch => duplicates.HasSeen(branch.Past, element.Dot, lineage) && !Holds(branch, element, duplicates));
+    }
+
+    private static bool Holds(Branch branch, Element wanted, DuplicateAttempts duplicates)
+    {
+        foreach (var element in Element.Named(branch.State.Elements, wanted.Name.Span))
         {
             if (duplicates.AreSameUpdate(element.Dot, wanted.Dot)) return true;
         }

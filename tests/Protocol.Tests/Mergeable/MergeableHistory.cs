@@ -18,7 +18,7 @@ internal sealed class MergeableHistory(int seed, MergeableType type, bool hasRet
     private readonly MergeableReplica[] _replicas = [new(1), new(2), new(3), new(4)];
     private readonly ImmutableHashSet<Operation>[] _known = [[], [], [], []];
     private readonly List<MergeableUpdate> _sent = [];
-    private readonly Dictionary<string, MergeableUpdate> _retriedNames = [];
+    private readonly HashSet<WriteId> _replacing = [];
     private int _steps;
 
     /// <summary>The states that can still be in flight: those since the last purge.</summary>
@@ -119,17 +119,17 @@ internal sealed class MergeableHistory(int seed, MergeableType type, bool hasRet
         if (known.Any(operation => operation.Id == id)) return;
         var written = WritesOf(update);
         var removed = AllWrites(context?.Known ?? known).Where(write => update.Removals.Contains(write.Name));
-        var replaced = AllWrites(known).Where(write => type != MergeableType.Counter && written.Exists(own => own.Name == write.Name));
+        var replaces = type != MergeableType.Counter && !update.WriteId.Value.IsRetry;
+        var replaced = AllWrites(known).Where(write => replaces && written.Exists(own => own.Name == write.Name)).ToList();
+        if (replaced.Count > 0) _replacing.Add(id);
         _known[index] = known.Add(new Operation(id, _steps, written, [.. removed, .. replaced]));
     }
 
-    /// <summary>Retried writes of the same name can replace each other, and then either may stay. The model avoids that case.</summary>
+    /// <summary>If a canceled first attempt has replaced an element, either may stay. The model avoids that case.</summary>
     private void Retry(int index, MergeableUpdate update)
     {
-        var names = type == MergeableType.Counter ? [] : WritesOf(update).ConvertAll(write => write.Name);
-        if (names.Exists(name => _retriedNames.GetValueOrDefault(name, update) != update)) return;
-        foreach (var name in names) _retriedNames[name] = update;
-        Apply(index, update with { WriteId = update.WriteId!.Value.AsRetry() });
+        if (_replacing.Contains(update.WriteId!.Value)) return;
+        Apply(index, update with { WriteId = update.WriteId.Value.AsRetry() });
     }
 
     private void Delete(int index)

@@ -56,6 +56,18 @@ public sealed class MergeableWriteTests
     }
 
     [Fact]
+    public void Retry_of_a_removed_addition_should_not_take_another_addition_with_it()
+    {
+        var retried = Members(add: ["a"]) with { WriteId = IdAt(_east.Now) };
+        _east.Update(retried);
+        _east.Update(Members(remove: ["a"]));
+        _west.Update(Members(add: ["a"]));
+        _west.Update(retried with { WriteId = retried.WriteId!.Value.AsRetry() });
+        _east.Receive(_west.Record);
+        Assert.Equal("""["a"]""", _east.Json);
+    }
+
+    [Fact]
     public void Retry_of_a_forgotten_write_should_have_an_unknown_outcome()
     {
         var first = Add(1) with { WriteId = IdAt(_east.Now) };
@@ -70,7 +82,7 @@ public sealed class MergeableWriteTests
     [Theory]
     [InlineData(true, RecentWrites.AlwaysKept + 1)]
     [InlineData(false, 30)]
-    public void Write_IDs_should_expire_only_while_all_owners_are_in_contact(bool isSettled, int expected)
+    public void Write_IDs_should_expire_only_while_all_members_are_in_contact(bool isSettled, int expected)
     {
         _east.IsSettled = isSettled;
         for (var i = 0; i < 30; i++)

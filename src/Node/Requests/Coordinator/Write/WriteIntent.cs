@@ -51,6 +51,14 @@ internal readonly struct WriteIntent
     /// <summary>True for an update that must also remove the additions that its client has not read.</summary>
     public bool IsBlindRemoval => Request is MergeableUpdate { Removals.IsEmpty: false } && !HasContext;
 
+    /// <summary>True if a late attempt could replace a later write. The additions of an update's retry replace nothing.</summary>
+    public bool ReplacesUnreadVersions(bool hasContext) => Request switch
+    {
+        UpdateCounter => false,
+        MergeableUpdate => IsBlindRemoval || !Id.IsRetry,
+        _ => !hasContext || Policy == ConflictPolicy.LastWriteWins,
+    };
+
     /// <summary>Creates the request that asks the local replica to assign a dot and store the write.</summary>
     /// <param name="supersedes">The versions that the write supersedes.</param>
     /// <param name="context">The client's context, if any.</param>
@@ -82,9 +90,9 @@ internal readonly struct WriteIntent
     /// <summary>Any unreachable member may hold an attempt, because it may have coordinated one as a fallback node.</summary>
     private bool AreMembersInContact(CoordinatorEnvironment environment, Ring ring)
     {
-        foreach (var member in ring.Document.Members)
+        foreach (var member in ring.Members)
         {
-            if (member.IsPresent && member.ReplicaId != environment.Self && !environment.IsReachable(member.ReplicaId)) return false;
+            if (member.ReplicaId != environment.Self && !environment.IsReachable(member.ReplicaId)) return false;
         }
 
         return ring.WriteOwnerIdsOf(ring.PartitionOf(Token)).Contains(environment.Self) && !environment.IsCatchingUp(Token);

@@ -348,8 +348,7 @@ internal sealed class WriteOperation : Operation
     /// <summary>If the write is overdue and replaces versions that its client has not read, the time at which it was sent.</summary>
     private long? ProtectedSince()
     {
-        if (_context is not null && _write.Policy != ConflictPolicy.LastWriteWins) return null;
-        if (_write is { Request: MergeableUpdate, IsBlindRemoval: false }) return null;
+        if (!_write.ReplacesUnreadVersions(hasContext: _context is not null)) return null;
 
         // A write that already has a dot is returned as a timeout, which a released router would pass on to its client.
         if (_assigned is not null && !Environment.AllNodesSupport(NodeFeature.OverdueWrites)) return null;
