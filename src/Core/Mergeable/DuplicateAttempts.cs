@@ -1,15 +1,14 @@
 namespace AkkaKv.Protocol;
 
 /// <summary>Finds the updates of a record that were applied under several dots, by replicas that had not seen each other.</summary>
-/// <remarks>A delete drops the <see cref="RecentWrites"/> of a value, but retry marks still name the retries that it saw.</remarks>
+/// <remarks>A delete drops the <see cref="RecentWrites"/> of a value, but <see cref="UpdateMarks"/> name the retries.</remarks>
 internal sealed class DuplicateAttempts
 {
     private readonly Dictionary<Dot, Dot[]> _copies = [];
 
     public DuplicateAttempts(Record record, IEnumerable<RecentWrite> writes)
     {
-        var superseded = record.SupersededCopies.Where(copy => copy.IsRetryMark).Select(copy => (Key: WriteKey.Of(copy.WriteId), copy.Dot));
-        var attempts = writes.Select(write => (write.Key, write.Dot)).Concat(superseded).Distinct();
+        var attempts = writes.Select(write => (write.Key, write.Dot)).Concat(UpdateMarks.In(record)).Distinct();
         foreach (var same in attempts.GroupBy(attempt => attempt.Key, attempt => attempt.Dot))
         {
             Dot[] dots = [.. same.Order()];

@@ -11,7 +11,7 @@ internal readonly record struct MergeableOutcome(
     public static MergeableOutcome Rejected(RequestFailure failure) => new(default, null, 0, failure);
 }
 
-/// <summary>One attempt of an update of an ordinary key, at the replica that assigns its dot. Pure.</summary>
+/// <summary>Applies updates of an ordinary key, at the replica that assigns their dots. Pure.</summary>
 internal sealed record MergeableWrite
 {
     /// <summary>The most removals that a value keeps for additions that have not arrived.</summary>
@@ -20,9 +20,10 @@ internal sealed record MergeableWrite
     /// <summary>A control character takes one byte in a state, and six in JSON.</summary>
     private const int JsonBytesPerStateByte = 6;
 
-    /// <summary>The update, with a write ID.</summary>
+    /// <summary>The update and its followers, with write IDs.</summary>
     public required MergeableUpdate Update { get; init; }
 
+    /// <summary>The dot of the new sibling, and of the last update. The others get the counters before it.</summary>
     public required Dot Dot { get; init; }
 
     /// <summary>Later than the timestamps of all stored siblings.</summary>
@@ -41,8 +42,6 @@ internal sealed record MergeableWrite
     /// <summary>True if all members are in contact, so that other attempts of earlier updates have arrived.</summary>
     public bool IsSettled { get; init; } = true;
 
-    private WriteId Id => Update.WriteId!.Value;
-
     private long NowSeconds => Now / 1000;
 
     public MergeableOutcome Apply(Record? stored)
@@ -53,22 +52,30 @@ internal sealed record MergeableWrite
         var before = live.Count == 0 ? new MergeableState(Update.Type) : live[0].State!;
         var expiresAt = live.Count == 0 ? null : live[0].Version.ExpiresAtUnixMilliseconds;
 
-        var key = WriteKey.Of(Id);
-        var isRepeat = before.Writes.Contains(key) || HasRetryMark(stored);
-        if (!isRepeat && Id.IsRetry && before.Writes.MayHaveForgotten(key))
-            return MergeableOutcome.Rejected(RequestTimeout.OfExpiredWriteId());
-
-        // A repeat still takes a dot. That replicates the first attempt, and leaves the mark that stops a late one.
         var past = stored?.Vector ?? VersionVector.Empty;
         var after = Expire(before, past);
-        after = isRepeat ? AddToCounter(after, 0) : Change(after, stored, key);
-        var bounded = WithinLimits(after);
-        var evictions = CountRemembered(after) - CountRemembered(bounded);
-        var encoded = StateCodec.Encode(bounded with { Lineage = before.Lineage.Advance(Dot, past).Retain(bounded) });
+        var marked = stored is { SupersededCopies.IsEmpty: false } ? UpdateMarks.In(stored).Select(mark => mark.Key).ToHashSet() : null;
+        for (var index = 0; index <= Update.Followers.Length; index++)
+        {
+            var update = index == 0 ? Update : Update.Followers[index - 1];
+            var dot = Dot with { Counter = Dot.Counter - (ulong)(Update.Followers.Length - index) };
+            var key = WriteKey.Of(update.WriteId!.Value);
+            var isRepeat = after.Writes.Contains(key) || marked?.Contains(key) == true;
+            if (!isRepeat && update.WriteId.Value.IsRetry && before.Writes.MayHaveForgotten(key))
+                return MergeableOutcome.Rejected(RequestTimeout.OfExpiredWriteId());
 
-        if (!isRepeat && CheckLimits(before, bounded, encoded.Length) is { } failure) return MergeableOutcome.Rejected(failure);
-        if (Update.TimeToLive is { } time && (!isRepeat || live.Count == 0)) expiresAt = Now + (long)Math.Ceiling(time.TotalMilliseconds);
-        return new MergeableOutcome(encoded, expiresAt, evictions, Failure: null);
+            // A repeat still takes a dot, which replicates the first attempt.
+            after = isRepeat
+                ? AddToCounter(after with { Writes = after.Writes.WithRetryOf(key) }, dot, amount: 0)
+                : Change(after, update, dot, stored);
+            if (update.TimeToLive is { } time && (!isRepeat || live.Count == 0))
+                expiresAt = Now + (long)Math.Ceiling(time.TotalMilliseconds);
+        }
+
+        var bounded = WithinLimits(after);
+        var encoded = StateCodec.Encode(bounded with { Lineage = before.Lineage.Advance(Dot, past).Retain(bounded) });
+        if (CheckLimits(before, bounded, encoded.Length) is { } failure) return MergeableOutcome.Rejected(failure);
+        return new MergeableOutcome(encoded, expiresAt, CountRemembered(after) - CountRemembered(bounded), Failure: null);
     }
 
     private static int CountRemembered(MergeableState state) => state.Writes.Entries.Length + state.PendingRemovals.Length;
@@ -92,10 +99,6 @@ internal sealed record MergeableWrite
         return versions;
     }
 
-    /// <summary>True if a retry of this update has been applied, even if a delete has removed it since.</summary>
-    private bool HasRetryMark(Record? stored) =>
-        stored is { SupersededCopies.IsEmpty: false } && stored.SupersededCopies.Any(copy => copy.WriteId.IsSameWriteAs(Id));
-
     /// <summary>Drops what merges no longer need.</summary>
     private MergeableState Expire(MergeableState state, VersionVector past)
     {
@@ -109,26 +112,26 @@ internal sealed record MergeableWrite
         };
     }
 
-    private MergeableState Change(MergeableState state, Record? stored, WriteKey key)
+    private MergeableState Change(MergeableState state, MergeableUpdate update, Dot dot, Record? stored)
     {
-        var amount = (Update as UpdateCounter)?.Add ?? 0;
-        state = state with { Writes = state.Writes.With(new RecentWrite(key, Dot, NowSeconds, amount, Id.IsRetry)) };
-        if (Update is UpdateCounter) return AddToCounter(state, amount);
-        if (!Update.Removals.IsEmpty) state = Remove(state, stored);
+        var id = update.WriteId!.Value;
+        var amount = (update as UpdateCounter)?.Add ?? 0;
+        state = state with { Writes = state.Writes.With(new RecentWrite(WriteKey.Of(id), dot, NowSeconds, amount, id.IsRetry)) };
+        if (update is UpdateCounter) return AddToCounter(state, dot, amount);
+        if (!update.Removals.IsEmpty) state = Remove(state, ElementEdits.RemovedNames(update), stored);
 
         // A merge may cancel a retry, because its first attempt was removed elsewhere. What the retry had replaced would then be lost.
-        var written = ElementEdits.Written(Update, Dot, Timestamp);
+        var written = ElementEdits.Written(update, dot, Timestamp);
         return state with
         {
-            Elements = Id.IsRetry ? ElementEdits.PutBeside(state.Elements, written) : ElementEdits.Put(state.Elements, written),
+            Elements = id.IsRetry ? ElementEdits.PutBeside(state.Elements, written) : ElementEdits.Put(state.Elements, written),
         };
     }
 
-    private MergeableState Remove(MergeableState state, Record? stored)
+    private MergeableState Remove(MergeableState state, ReadOnlyMemory<byte>[] names, Record? stored)
     {
-        var names = ElementEdits.RemovedNames(Update);
         if (Context is not { } context) return state with { Elements = ElementEdits.Remove(state.Elements, names, _ => true) };
-
+        Invariant.Assert(Update.Followers.IsEmpty);
         if (stored is not null)
         {
             var duplicates = new DuplicateAttempts(stored, state.Writes.Entries);
@@ -141,18 +144,18 @@ internal sealed record MergeableWrite
     }
 
     /// <summary>Every write of a counter extends its actor's share, because a merge takes a missing part for deleted.</summary>
-    private MergeableState AddToCounter(MergeableState state, long amount)
+    private static MergeableState AddToCounter(MergeableState state, Dot dot, long amount)
     {
         if (state.Type != MergeableType.Counter) return state;
-        var index = Array.FindIndex(state.Shares, share => share.Actor == Dot.Actor);
-        if (index < 0) return state with { Shares = [.. state.Shares.Append(CounterShare.Begin(Dot, amount)).OrderBy(one => one.Actor)] };
+        var index = Array.FindIndex(state.Shares, share => share.Actor == dot.Actor);
+        if (index < 0) return state with { Shares = [.. state.Shares.Append(CounterShare.Begin(dot, amount)).OrderBy(one => one.Actor)] };
 
         CounterShare[] shares = [.. state.Shares];
-        shares[index] = shares[index].Add(Dot.Counter, amount, state.Writes.HasOutage);
+        shares[index] = shares[index].Add(dot.Counter, amount, state.Writes.HasOutage);
         if (shares[index].Canceled.Length > 0)
         {
-            var remembered = state.Writes.Entries.Where(write => write.Dot.Actor == Dot.Actor).Select(write => write.Dot.Counter);
-            shares[index] = shares[index].FinalizeBelow(remembered.Append(Dot.Counter).Min());
+            var remembered = state.Writes.Entries.Where(write => write.Dot.Actor == dot.Actor).Select(write => write.Dot.Counter);
+            shares[index] = shares[index].FinalizeBelow(remembered.Append(dot.Counter).Min());
         }
 
         return state with { Shares = shares };

@@ -20,7 +20,7 @@ internal readonly record struct WriteKey(ulong Writer, ulong Stamp)
 /// <param name="Dot">The attempt's dot.</param>
 /// <param name="AppliedAt">Unix time in seconds.</param>
 /// <param name="Amount">What it has added to a counter.</param>
-/// <param name="IsRetry">True if there was an earlier attempt.</param>
+/// <param name="IsRetry">True if the update is known to have had several attempts.</param>
 internal readonly record struct RecentWrite(WriteKey Key, Dot Dot, long AppliedAt, long Amount, bool IsRetry);
 
 /// <summary>The last update of each recent writer of a mergeable value, by which retries are recognized. Immutable.</summary>
@@ -58,7 +58,8 @@ internal sealed record RecentWrites(RecentWrite[] Entries)
 
     public static RecentWrites Merge(IReadOnlyList<RecentWrites> all)
     {
-        var entries = all.SelectMany(writes => writes.Entries).DistinctBy(entry => entry.Dot).ToList();
+        var retriesFirst = all.SelectMany(writes => writes.Entries).OrderBy(entry => !entry.IsRetry);
+        var entries = retriesFirst.DistinctBy(entry => entry.Dot).ToList();
         var latest = entries.GroupBy(entry => entry.Key.Writer).ToDictionary(same => same.Key, same => same.Max(entry => entry.Key.Stamp));
         entries.RemoveAll(entry => entry.Key.Stamp < latest[entry.Key.Writer]);
         return new RecentWrites([.. entries.OrderBy(entry => entry.AppliedAt).ThenBy(entry => entry.Dot)])
@@ -104,15 +105,25 @@ internal sealed record RecentWrites(RecentWrite[] Entries)
     /// <summary>Adds an entry, which replaces the earlier ones of its writer.</summary>
     public RecentWrites With(RecentWrite write)
     {
-        List<RecentWrite> entries = new(Entries.Length + 1);
-        foreach (var entry in Entries)
+        var replaced = 0;
+        foreach (ref readonly var entry in Entries.AsSpan())
         {
-            if (entry.Key.Writer != write.Key.Writer) entries.Add(entry);
+            if (entry.Key.Writer == write.Key.Writer) replaced++;
         }
 
-        entries.Add(write);
-        return this with { Entries = [.. entries] };
+        var entries = GC.AllocateUninitializedArray<RecentWrite>(Entries.Length - replaced + 1);
+        var count = 0;
+        foreach (ref readonly var entry in Entries.AsSpan())
+        {
+            if (entry.Key.Writer != write.Key.Writer) entries[count++] = entry;
+        }
+
+        entries[count] = write;
+        return this with { Entries = entries };
     }
+
+    public RecentWrites WithRetryOf(WriteKey key) =>
+        this with { Entries = Array.ConvertAll(Entries, entry => entry.Key == key ? entry with { IsRetry = true } : entry) };
 
     /// <summary>Evicts the oldest entries above the limit. Retries are likely to have a duplicate, so they may keep half of it.</summary>
     public RecentWrites WithinLimit()

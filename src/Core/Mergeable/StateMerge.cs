@@ -63,8 +63,10 @@ internal static class StateMerge
         if (kept.Count > 0) return kept;
 
         // Two updates with several attempts can each replace the other on different replicas. That must not remove their name.
-        return candidates.FindAll(element =>
-            RemoversOf(element).All(branch => candidates.Exists(replacement => Holds(branch, replacement, duplicates))));
+        while (candidates.FindIndex(element => !RemoversOf(element).All(HoldsCandidate)) is >= 0 and var index) candidates.RemoveAt(index);
+        return candidates;
+
+        bool HoldsCandidate(Branch branch) => candidates.Exists(replacement => Holds(branch, replacement, duplicates));
 
         IEnumerable<Branch> RemoversOf(Element element) =>
             branches.Where(branch => duplicates.HasSeen(branch.Past, element.Dot, lineage) && !Holds(branch, element, duplicates));

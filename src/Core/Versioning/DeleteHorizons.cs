@@ -37,17 +37,15 @@ internal static class DeleteHorizons
     {
         Invariant.Assert(tombstone.IsTombstone);
         var id = new WriteId(SourceOf(tombstone.WriteId), (ulong)Math.Max(0, unixMilliseconds));
-        List<SupersededRetry> entries = [.. record.SupersededCopies, new(tombstone.Dot, id)];
-        RemoveReplaced(entries);
-        return new Record(record.Vector, record.Siblings, entries);
+        return new Record(record.Vector, record.Siblings, WithoutReplaced(record.SupersededCopies.Add(new(tombstone.Dot, id))));
     }
 
     /// <summary>Removes the horizons for which the list has a later one by the same actor.</summary>
-    public static void RemoveReplaced(List<SupersededRetry> entries)
+    public static ImmutableArray<SupersededRetry> WithoutReplaced(ImmutableArray<SupersededRetry> entries)
     {
-        if (entries.Count < 2 || !entries.Exists(IsHorizon)) return;
-        var horizons = entries.FindAll(IsHorizon);
-        entries.RemoveAll(entry => IsHorizon(entry)
+        if (entries.Length < 2 || !entries.Any(IsHorizon)) return entries;
+        var horizons = entries.Where(IsHorizon).ToList();
+        return entries.RemoveAll(entry => IsHorizon(entry)
             && horizons.Exists(other => other.Dot.Actor == entry.Dot.Actor && other.Dot.Counter > entry.Dot.Counter));
     }
 

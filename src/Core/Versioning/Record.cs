@@ -35,7 +35,7 @@ public sealed class Record : IEquatable<Record>
     /// Builds a record from its parts, in any order. Throws <see cref="ArgumentException"/> if they violate an invariant.
     /// </summary>
     public Record(VersionVector vector, IEnumerable<Sibling> siblings, IEnumerable<SupersededRetry>? supersededCopies = null)
-        : this(vector, Sorted([.. siblings]), Sorted([.. supersededCopies ?? []]))
+        : this(vector, Sorted([.. siblings]), SortedCopies.Sorted([.. supersededCopies ?? []]))
     {
     }
 
@@ -63,7 +63,7 @@ public sealed class Record : IEquatable<Record>
 
     /// <summary>Like the constructor, but takes ownership of the arrays.</summary>
     internal static Record Of(VersionVector vector, Sibling[] siblings, SupersededRetry[] supersededCopies) =>
-        new(vector, Sorted(siblings), Sorted(supersededCopies));
+        new(vector, Sorted(siblings), SortedCopies.Sorted(supersededCopies));
 
     /// <summary>All writes of the key that the replica has seen.</summary>
     public VersionVector Vector { get; }
@@ -220,17 +220,15 @@ public sealed class Record : IEquatable<Record>
     public static Record Merge(Record left, Record right)
     {
         if (ReferenceEquals(left, right)) return left;
-        var superseded = new List<SupersededRetry>(left.SupersededCopies.Length + right.SupersededCopies.Length);
-        superseded.AddRange(left.SupersededCopies.AsSpan());
-        superseded.AddRange(right.SupersededCopies.AsSpan());
-        DeleteHorizons.RemoveReplaced(superseded);
+        List<SupersededRetry> superseded = [];
         var kept = new List<Sibling>(left.Siblings.Length + right.Siblings.Length);
         Keep(left, right, kept, superseded, isFirst: true);
         Keep(right, left, kept, superseded, isFirst: false);
 
         // Each record claims to supersede all versions of the other, which only a bug can cause. Keep both rather than lose both.
         if (kept.Count == 0) kept = [.. left.Siblings, .. right.Siblings];
-        return Of(left.Vector.Merge(right.Vector), [.. kept], [.. superseded]);
+        var copies = DeleteHorizons.WithoutReplaced(SortedCopies.Union(left.SupersededCopies, right.SupersededCopies));
+        return new Record(left.Vector.Merge(right.Vector), Sorted([.. kept]), With(copies, superseded));
     }
 
     /// <summary>
@@ -259,12 +257,11 @@ public sealed class Record : IEquatable<Record>
         foreach (var sibling in held.Siblings)
         {
             if (!past.Covers(sibling.Dot) && !sibling.IsSameWriteAs(written) && own?.IsSameWriteAs(sibling) != true) kept.Add(sibling);
-            else if (sibling.WriteId.IsRetry) (superseded ??= [.. held.SupersededCopies]).Add(AsSuperseded(sibling));
+            else if (sibling.WriteId.IsRetry) (superseded ??= []).Add(AsSuperseded(sibling));
         }
 
         kept.Add(version);
-        var copies = superseded is null ? held.SupersededCopies : Sorted([.. superseded]);
-        return new Record(vector.Merge(held.Vector), Sorted([.. kept]), copies);
+        return new Record(vector.Merge(held.Vector), Sorted([.. kept]), With(held.SupersededCopies, superseded));
     }
 
     /// <summary>True if the write has already been applied here: a copy of it is among the siblings or was superseded.</summary>
@@ -346,17 +343,8 @@ public sealed class Record : IEquatable<Record>
         return ImmutableCollectionsMarshal.AsImmutableArray(siblings);
     }
 
-    /// <summary>Sorts by dot, and removes duplicates. A horizon precedes the retry with the same dot.</summary>
-    private static ImmutableArray<SupersededRetry> Sorted(SupersededRetry[] copies)
-    {
-        for (var i = 1; i < copies.Length; i++)
-        {
-            if (copies[i - 1].Dot < copies[i].Dot) continue;
-            return [.. copies.Distinct().OrderBy(copy => copy.Dot).ThenByDescending(copy => copy.IsDeleteHorizon)];
-        }
-
-        return ImmutableCollectionsMarshal.AsImmutableArray(copies);
-    }
+    private static ImmutableArray<SupersededRetry> With(ImmutableArray<SupersededRetry> copies, List<SupersededRetry>? more) =>
+        more is { Count: > 0 } ? SortedCopies.Union(copies, SortedCopies.Sorted([.. more])) : copies;
 
     private static SupersededRetry AsSuperseded(Sibling sibling) => new(sibling.Dot, sibling.WriteId.AsFirst());
 

@@ -57,7 +57,7 @@ internal sealed class MergeableReplica(ulong id)
         Evictions += outcome.Evictions;
         Write(Vector, NewVersion() with
         {
-            WriteId = write.Update.WriteId!.Value,
+            WriteId = write.Update.WriteId!.Value.AsFirst(),
             ContentType = update.Type.ContentType(),
             Value = outcome.State,
             ExpiresAtUnixMilliseconds = outcome.ExpiresAtUnixMilliseconds,
@@ -81,6 +81,10 @@ internal sealed class MergeableReplica(ulong id)
 
     private Sibling NewVersion() => new() { Dot = NextDot, WriteId = NewId(), Timestamp = NextTimestamp };
 
-    private void Write(VersionVector past, Sibling version) =>
-        Record = RecordCodec.Decode(RecordCodec.Encode(Record.Supersede(Record, past, ownDot: default, version)));
+    private void Write(VersionVector past, Sibling version)
+    {
+        var written = Record.Supersede(Record, past, ownDot: default, version);
+        if (Record is not null && version.IsTombstone) written = UpdateMarks.Add(Record, written);
+        Record = RecordCodec.Decode(RecordCodec.Encode(written));
+    }
 }

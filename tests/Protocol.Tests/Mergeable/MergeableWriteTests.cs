@@ -68,6 +68,19 @@ public sealed class MergeableWriteTests
     }
 
     [Fact]
+    public void Late_first_attempt_should_not_outlive_the_delete_of_its_retry()
+    {
+        var first = Add(1_000) with { WriteId = IdAt(_east.Now) };
+        _east.Update(first with { WriteId = first.WriteId!.Value.AsRetry() });
+        _east.Delete();
+        _east.Update(first);
+        _west.Update(first);
+        _west.Update(Add(1));
+        _east.Receive(_west.Record);
+        Assert.Equal("1", _east.Json);
+    }
+
+    [Fact]
     public void Retry_of_a_forgotten_write_should_have_an_unknown_outcome()
     {
         var first = Add(1) with { WriteId = IdAt(_east.Now) };

@@ -22,7 +22,7 @@ public sealed class UpdateCombinerTests
     public void Waiting_updates_should_run_as_one_write_and_share_its_response()
     {
         Hold(3, 4, 5);
-        Assert.False(_combiner.TryTake(out _));
+        Assert.False(_combiner.TryTake(now: 1_000, out _));
 
         var write = Finish(1).Single();
         Assert.Equal((3UL, 2), (write.Ticket, write.Update.Followers.Length));
@@ -37,7 +37,8 @@ public sealed class UpdateCombinerTests
         Finish(1);
 
         Assert.False(_combiner.OnResponse(3, new UnfitValue(UnfitValueReason.Overflow), out _));
-        Assert.Equal([(3UL, 0), (4UL, 0)], TakeAll().Select(write => (write.Ticket, write.Update.Followers.Length)));
+        var again = TakeAll().Concat(Finish(2));
+        Assert.Equal([(3UL, 0), (4UL, 0)], again.Select(write => (write.Ticket, write.Update.Followers.Length)));
         Assert.True(_combiner.OnResponse(3, new UnfitValue(UnfitValueReason.Overflow), out var followers));
         Assert.Empty(followers);
     }
@@ -57,7 +58,14 @@ public sealed class UpdateCombinerTests
         var update = Add(3).Update;
         Assert.False(_combiner.TryHold(Add(3) with { Update = update with { W = Consistency.All } }));
         Assert.False(_combiner.TryHold(Add(4) with { Update = update with { WriteId = update.WriteId!.Value.AsRetry() } }));
-        Assert.False(_combiner.TryHold(Add(5) with { Deadline = 100 }));
+    }
+
+    [Fact]
+    public void Expired_update_should_not_join_a_write()
+    {
+        Assert.True(_combiner.TryHold(Add(3) with { Deadline = 100 }));
+        Hold(4);
+        Assert.Empty(Finish(1).Single().Update.Followers);
     }
 
     [Fact]
@@ -82,7 +90,7 @@ public sealed class UpdateCombinerTests
     private List<QueuedUpdate> TakeAll()
     {
         List<QueuedUpdate> writes = [];
-        while (_combiner.TryTake(out var write)) writes.Add(write);
+        while (_combiner.TryTake(now: 1_000, out var write)) writes.Add(write);
         return writes;
     }
 }

@@ -121,11 +121,12 @@ internal sealed class RecordMerge
         if (isRepeat || previousDot != default) written = written with { WriteId = written.WriteId.AsRetry() };
         var record = Supersede(stored, past, request.OwnDot, written, registerStamp);
         if (request.Horizon is { } horizon) record = DeleteHorizons.Add(record, record.Siblings.Last(written.IsSameWriteAs), horizon);
+        if (stored is { HasMergeable: true }) record = UpdateMarks.Add(stored, record);
         var superseded = stored is { Siblings.Length: > 1 } ? CountSuperseded(stored, record, request.ExpiredBy) : 0;
         return WithinLimits(token, stored, record) with { Superseded = superseded };
     }
 
-    /// <summary>Applies an update and its followers, or none of them.</summary>
+    /// <summary>Applies an update and its followers, or none of them. The result is one sibling that supersedes all others.</summary>
     private WriteOutcome Update(Token token, Record? stored, MergeableUpdate update, AssignDotRequest request, ulong registerStamp)
     {
         if (stored is not null && !request.CanCheckExpiry && stored.DependsOnClock())
@@ -134,37 +135,24 @@ internal sealed class RecordMerge
 
         var actor = ActorOf(token);
         if (AdvanceEpochsIfDataLost(actor, stored, request.Supersedes)) actor = ActorOf(token);
-        var outcome = ApplyUpdate(actor, stored, update, request, registerStamp);
-        var evictions = outcome.Evictions;
-        foreach (var follower in update.Followers)
-        {
-            if (outcome.Failure is not null) break;
-            outcome = ApplyUpdate(actor, outcome.Record, follower, request, registerStamp: 0);
-            evictions += outcome.Evictions;
-        }
+        if (request.Observed.PreviousDot != default) update = AsRetry(update);
 
-        return outcome.Failure is null ? WithinLimits(token, stored, outcome.Record!) with { Evictions = evictions } : outcome;
-    }
-
-    /// <summary>Applies one update to the merged siblings. The result is one sibling that supersedes them.</summary>
-    private WriteOutcome ApplyUpdate(
-        VersionActor actor, Record? stored, MergeableUpdate update, AssignDotRequest request, ulong registerStamp)
-    {
+        // The state recognizes retries, so the sibling leaves no mark (see UpdateMarks).
         var past = stored?.Vector ?? VersionVector.Empty;
-        if (request.Observed.PreviousDot != default) update = update with { WriteId = update.WriteId!.Value.AsRetry() };
         var written = new Sibling
         {
-            Dot = new Dot(actor, past.CounterOf(actor) + 1),
-            WriteId = update.WriteId!.Value,
+            Dot = new Dot(actor, past.CounterOf(actor) + 1 + (ulong)update.Followers.Length),
+            WriteId = update.WriteId!.Value.AsFirst(),
             Timestamp = TimestampAfter(stored?.LatestTimestamp ?? default, request),
             ContentType = update.Type.ContentType(),
         };
+        var highestStamp = update.Followers.Aggregate(registerStamp, (stamp, follower) => Math.Max(stamp, follower.WriteId!.Value.Number));
 
         var terms = request.Terms!;
         var write = new MergeableWrite
         {
             Update = update,
-            Dot = NewLeadOf(stored, written, registerStamp) > 0 ? DotAfter(written.Dot) : written.Dot,
+            Dot = NewLeadOf(stored, written, highestStamp) > 0 ? DotAfter(written.Dot) : written.Dot,
             Timestamp = written.Timestamp,
             Now = request.Now,
             Context = request.Context?.Vector,
@@ -177,10 +165,14 @@ internal sealed class RecordMerge
         if (outcome.Failure is not null) return new WriteOutcome(null, false) { Failure = outcome.Failure };
 
         written = written with { Value = outcome.State, ExpiresAtUnixMilliseconds = outcome.ExpiresAtUnixMilliseconds };
-        var record = Supersede(stored, past, ownDot: default, written, registerStamp);
+        past = past.With(written.Dot with { Counter = written.Dot.Counter - 1 });
+        var record = Supersede(stored, past, ownDot: default, written, highestStamp);
         Invariant.Assert(record.Siblings is [var only] && only.Dot == write.Dot);
-        return new WriteOutcome(record, IsChanged: true) { Evictions = outcome.Evictions };
+        return WithinLimits(token, stored, record) with { Evictions = outcome.Evictions };
     }
+
+    private static MergeableUpdate AsRetry(MergeableUpdate update) =>
+        update with { WriteId = update.WriteId!.Value.AsRetry(), Followers = [.. update.Followers.Select(AsRetry)] };
 
     /// <summary>Accepts the record that a write has produced, unless its vector or its siblings exceed a limit.</summary>
     private WriteOutcome WithinLimits(Token token, Record? stored, Record record)
@@ -218,7 +210,7 @@ internal sealed class RecordMerge
         // The last entry of the buffer stays free for this replica.
         if (!stored.IsEmpty && (!PlainRecord.TryRead(stored, vector[..^1], out before)
             || before.IsRetry || before.WriteId.IsSameWriteAs(request.Write.WriteId!.Value)
-            || IsProtected(before.Dot, before.Timestamp, request)))
+            || MergeableTypes.IsState(before) || IsProtected(before.Dot, before.Timestamp, request)))
         {
             return null;
         }

@@ -57,13 +57,20 @@ internal static class RetryMarks
         [.. stored.SupersededCopies, new(stored.Siblings.First(written.IsSameWriteAs).Dot, written.WriteId.AsFirst())]);
 
     /// <summary>True if <paramref name="held"/> has a mark that <paramref name="written"/> lacks.</summary>
-    public static bool AnyMissing(Record written, Record held) =>
-        held is not { SupersededCopies.IsEmpty: true, Siblings: [{ WriteId.IsRetry: false }] }
-        && MarksOf(held).Except(MarksOf(written)).Any();
+    public static bool AnyMissing(Record written, Record held)
+    {
+        if (held is { SupersededCopies.IsEmpty: true, Siblings: [{ WriteId.IsRetry: false }] }) return false;
+        var retries = RetriesIn(written).ToList();
+        var otherCopies = SortedCopies.Except(held.SupersededCopies, written.SupersededCopies).Where(copy => !copy.IsDeleteHorizon);
+        var otherRetries = RetriesIn(held).Where(retry => !written.SupersededCopies.Contains(retry));
+        return otherCopies.Concat(otherRetries).Any(mark => !retries.Contains(mark));
+    }
 
     public static bool Any(Record record) => MarksOf(record).Any(mark => mark.IsRetryMark);
 
-    private static IEnumerable<SupersededRetry> MarksOf(Record record) => record.Siblings.Where(sibling => sibling.WriteId.IsRetry)
-        .Select(sibling => new SupersededRetry(sibling.Dot, sibling.WriteId.AsFirst()))
-        .Concat(record.SupersededCopies.Where(copy => !copy.IsDeleteHorizon));
+    private static IEnumerable<SupersededRetry> MarksOf(Record record) =>
+        RetriesIn(record).Concat(record.SupersededCopies.Where(copy => !copy.IsDeleteHorizon));
+
+    private static IEnumerable<SupersededRetry> RetriesIn(Record record) => record.Siblings.Where(sibling => sibling.WriteId.IsRetry)
+        .Select(sibling => new SupersededRetry(sibling.Dot, sibling.WriteId.AsFirst()));
 }

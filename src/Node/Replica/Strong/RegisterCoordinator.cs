@@ -224,9 +224,11 @@ internal sealed class RegisterCoordinator
         Broadcast(new ReplicaRead(call.Request.Key), call.Deadline!.Value, tally =>
         {
             var newest = tally.Newest;
-            if (newest.Before is not null || !newest.IsDuplicate(((WriteRequest)call.Request).WriteId!.Value, out _)) otherwise();
-            else if (tally.IsAgreed) call.Respond(call.Apply(newest, Environment.Clocks.PhysicalMilliseconds).Answer);
-            else call.Respond(new RequestTimeout(0, 0));
+            WriteRequest[] writes = [(WriteRequest)call.Request, .. (call.Request as MergeableUpdate)?.Followers ?? []];
+            if (newest.Before is not null || !writes.Any(write => newest.IsDuplicate(write.WriteId!.Value, out _))) otherwise();
+            else if (tally.IsAgreed && writes.Length == 1)
+                call.Respond(call.Apply(newest, Environment.Clocks.PhysicalMilliseconds).Answer);
+            else call.Respond(writes.Length == 1 ? new RequestTimeout(0, 0) : RequestTimeout.OfExpiredWriteId());
         }, _ => otherwise());
     }
 

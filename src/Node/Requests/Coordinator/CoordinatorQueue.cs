@@ -71,7 +71,8 @@ internal sealed class CoordinatorQueue : ICoordinatorPort
         // A large update that is rejected at once lets further updates start.
         do
         {
-            while (_updates.TryTake(out var next)) StartUnlessLarge(next.Ticket, next.Update, next.Deadline);
+            while (_updates.HasReady && _updates.TryTake(_coordinator.Now, out var next))
+                StartUnlessLarge(next.Ticket, next.Update, next.Deadline);
             AdvanceLargeReads();
         }
         while (_updates.HasReady);

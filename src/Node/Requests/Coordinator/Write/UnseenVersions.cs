@@ -56,7 +56,7 @@ internal sealed class UnseenVersions
         Invariant.Assert(_versions.Record is not null && HasAttemptsLeft);
         MissedMarks = RetryMarks.AnyMissing(assigned.Record, _versions.Record);
         _attemptsLeft = isComplete ? 0 : _attemptsLeft - 1;
-        if (!assigned.IsRepeat) PreviousDot = DotOf(id, assigned.Record);
+        if (!assigned.IsRepeat) PreviousDot = assigned.Record.Siblings.Last(sibling => sibling.WriteId.IsSameWriteAs(id)).Dot;
         var taken = _versions;
         _versions = ObservedRecord.None;
         return taken;
@@ -64,10 +64,6 @@ internal sealed class UnseenVersions
 
     /// <summary>A purge has invalidated the versions that were taken, so the replicas must report them again.</summary>
     public void CollectAgain() => _attemptsLeft = Math.Max(_attemptsLeft, 1);
-
-    /// <summary>The only sibling after several combined updates has the ID of the last one.</summary>
-    private static Dot DotOf(WriteId id, Record written) =>
-        written.Siblings is [var only] ? only.Dot : written.Siblings.Last(sibling => sibling.WriteId.IsSameWriteAs(id)).Dot;
 
     /// <summary>A corrupt record is ignored: the write becomes a sibling of its versions.</summary>
     private static Record? TryDecode(ReadOnlyMemory<byte> encoded)

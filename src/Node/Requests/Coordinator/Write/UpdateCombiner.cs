@@ -20,13 +20,11 @@ internal sealed class UpdateCombiner(Func<RowId, int?> sizeOf, int waitingLimit)
     /// <summary>The second write is prepared while the first is synced.</summary>
     public const int WritesPerKey = 2;
 
-    /// <summary>The store rebuilds the record for each update without serving other keys. This bounds the sum of those records.</summary>
-    public const int WorkBytes = 256 * 1024;
+    /// <summary>The store copies the state for each update, without serving other keys. This bounds the sum of its sizes.</summary>
+    public const int WorkBytes = 4 * 1024 * 1024;
 
-    private const int SmallestRecordBytes = 1024;
-
-    /// <summary>A follower shares the deadline of its write, which may be at most this much earlier than its own.</summary>
-    private const long DeadlineSlackMilliseconds = 250;
+    /// <summary>Limits a write to 256 updates.</summary>
+    private const int SmallestRecordBytes = 16 * 1024;
 
     private readonly Dictionary<Group, GroupQueue> _groups = [];
     private readonly Dictionary<ulong, RunningWrite> _running = [];
@@ -34,17 +32,14 @@ internal sealed class UpdateCombiner(Func<RowId, int?> sizeOf, int waitingLimit)
     /// <summary>The groups in which a write has ended while updates were waiting.</summary>
     private readonly Queue<GroupQueue> _freed = new();
 
-    /// <summary>The updates of rejected writes.</summary>
-    private readonly Queue<QueuedUpdate> _separated = new();
     private int _waitingCount;
 
-    public bool HasReady => _freed.Count > 0 || _separated.Count > 0;
+    public bool HasReady => _freed.Count > 0;
 
     /// <summary>Returns true if an update of an ordinary key waits. Otherwise the caller must start it.</summary>
     public bool TryHold(QueuedUpdate queued)
     {
-        // A retry needs its own read, and a context its own check.
-        if (queued.Update is not { WriteId.IsRetry: false, Context.IsEmpty: true }) return false;
+        if (!queued.Update.Context.IsEmpty) return false;
         var group = Group.Of(queued.Update);
         if (!_groups.TryGetValue(group, out var queue)) _groups.Add(group, queue = new GroupQueue(group));
         if (queue.RunningCount < WritesPerKey && queue.Waiting is not { Count: > 0 })
@@ -53,29 +48,27 @@ internal sealed class UpdateCombiner(Func<RowId, int?> sizeOf, int waitingLimit)
             return false;
         }
 
-        // Only the end of a write ends the wait, so that must come before the update's deadline.
-        if (_waitingCount >= waitingLimit || queued.Deadline + DeadlineSlackMilliseconds < queue.LatestDeadline) return false;
+        if (_waitingCount >= waitingLimit) return false;
         (queue.Waiting ??= new()).Enqueue(queued);
-        queue.LatestDeadline = Math.Max(queue.LatestDeadline, queued.Deadline);
         _waitingCount++;
         return true;
     }
 
-    /// <summary>Takes the next write to start.</summary>
-    public bool TryTake(out QueuedUpdate next)
+    /// <summary>Takes the next write to start. An expired update is alone, so that the coordinator rejects only that one.</summary>
+    public bool TryTake(long now, out QueuedUpdate next)
     {
-        if (_separated.TryDequeue(out next)) return true;
         while (_freed.TryPeek(out var queue))
         {
             if (queue is { RunningCount: < WritesPerKey, Waiting.Count: > 0 })
             {
-                next = Combine(queue);
+                next = Combine(queue, now);
                 return true;
             }
 
             _freed.Dequeue();
         }
 
+        next = default;
         return false;
     }
 
@@ -89,22 +82,27 @@ internal sealed class UpdateCombiner(Func<RowId, int?> sizeOf, int waitingLimit)
         followers = [];
         if (_running.Count == 0 || !_running.Remove(ticket, out var write)) return true;
         write.Queue.RunningCount--;
-        if (write.Queue.Waiting is { Count: > 0 }) _freed.Enqueue(write.Queue);
-        else if (write.Queue.RunningCount == 0) _groups.Remove(write.Queue.Group);
 
         // Nothing was written, and the other updates may fit the value.
-        if (write.Followers.Length > 0 && reply is UnfitValue or ValueTooLarge)
-        {
-            _separated.Enqueue(write.Leader);
-            foreach (var follower in write.Followers) _separated.Enqueue(follower);
-            return false;
-        }
+        var isSplit = write.Followers.Length > 0
+            && reply is UnfitValue or ValueTooLarge or RequestTimeout { CauseCode: CauseCode.ExpiredWriteId };
+        if (isSplit) RequeueAlone(write);
+        else followers = write.Followers;
 
-        followers = write.Followers;
-        return true;
+        if (write.Queue.Waiting is { Count: > 0 }) _freed.Enqueue(write.Queue);
+        else if (write.Queue.RunningCount == 0) _groups.Remove(write.Queue.Group);
+        return !isSplit;
     }
 
-    /// <summary>The write is as urgent and as overdue (<see cref="OverdueWrites"/>) as any of its updates.</summary>
+    private void RequeueAlone(RunningWrite write)
+    {
+        var queue = write.Queue;
+        queue.Waiting = new Queue<QueuedUpdate>([write.Leader, .. write.Followers, .. queue.Waiting!]);
+        queue.AloneCount += 1 + write.Followers.Length;
+        _waitingCount += 1 + write.Followers.Length;
+    }
+
+    /// <summary>The write is as overdue (<see cref="OverdueWrites"/>) as any of its updates, and lasts as long as the last.</summary>
     private static QueuedUpdate Join(QueuedUpdate leader, List<QueuedUpdate> followers)
     {
         var all = followers.Prepend(leader).ToList();
@@ -114,17 +112,18 @@ internal sealed class UpdateCombiner(Func<RowId, int?> sizeOf, int waitingLimit)
             ReceivedAt = all.Min(queued => queued.Update.ReceivedAt),
             DelayMilliseconds = all.Max(queued => queued.Update.DelayMilliseconds),
         };
-        return new QueuedUpdate(leader.Ticket, update, all.Min(queued => queued.Deadline));
+        return new QueuedUpdate(leader.Ticket, update, all.Max(queued => queued.Deadline));
     }
 
-    private QueuedUpdate Combine(GroupQueue queue)
+    private QueuedUpdate Combine(GroupQueue queue, long now)
     {
         var waiting = queue.Waiting!;
         var leader = waiting.Dequeue();
         List<QueuedUpdate> followers = [];
         var recordBytes = Math.Max(SmallestRecordBytes, sizeOf(queue.Group.Row) ?? 0) + leader.Update.Bytes;
-        var workLeft = WorkBytes - recordBytes;
-        while (waiting.TryPeek(out var next) && Math.Abs(next.Deadline - leader.Deadline) <= DeadlineSlackMilliseconds)
+        var workLeft = queue.AloneCount > 0 ? 0 : WorkBytes - recordBytes;
+        queue.AloneCount = Math.Max(0, queue.AloneCount - 1);
+        while (now < leader.Deadline && waiting.TryPeek(out var next) && now < next.Deadline)
         {
             recordBytes += next.Update.Bytes;
             workLeft -= recordBytes;
@@ -140,18 +139,17 @@ internal sealed class UpdateCombiner(Func<RowId, int?> sizeOf, int waitingLimit)
     private void Begin(GroupQueue queue, QueuedUpdate leader, QueuedUpdate[] followers)
     {
         queue.RunningCount++;
-        queue.LatestDeadline = Math.Max(queue.LatestDeadline, leader.Deadline);
         _running.Add(leader.Ticket, new RunningWrite(queue, leader, followers));
     }
 
     /// <summary>What the updates of one write must have in common, because the coordinator looks only at the first.</summary>
     private readonly record struct Group(
         RowId Row, MergeableType Type, Consistency W, bool IsStrict, bool IsPinned, bool HasRemovals, bool HasTimeToLive,
-        bool OmitsMetadata, bool WantsReplicas)
+        bool IsRetry, bool OmitsMetadata, bool WantsReplicas)
     {
         public static Group Of(MergeableUpdate update) => new(
             RowId.Of(update.Key), update.Type, update.W, update.IsStrict, update.IsPinned, !update.Removals.IsEmpty,
-            update.TimeToLive is not null, update.OmitsMetadata, update.WantsReplicas);
+            update.TimeToLive is not null, update.WriteId!.Value.IsRetry, update.OmitsMetadata, update.WantsReplicas);
     }
 
     private readonly record struct RunningWrite(GroupQueue Queue, QueuedUpdate Leader, QueuedUpdate[] Followers);
@@ -162,10 +160,10 @@ internal sealed class UpdateCombiner(Func<RowId, int?> sizeOf, int waitingLimit)
 
         public int RunningCount { get; set; }
 
+        /// <summary>How many of the first waiting updates come from a rejected write, and must run alone.</summary>
+        public int AloneCount { get; set; }
+
         /// <summary>Null until an update has waited.</summary>
         public Queue<QueuedUpdate>? Waiting { get; set; }
-
-        /// <summary>The latest deadline of the updates that have run or waited here.</summary>
-        public long LatestDeadline { get; set; }
     }
 }

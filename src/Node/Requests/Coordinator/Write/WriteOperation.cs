@@ -551,7 +551,7 @@ internal sealed class WriteOperation : Operation
     }
 
     private WriteDone Success(Ring ring, DotAssigned assigned) => _write.Request is MergeableUpdate
-        ? WriteResponses.Updated(ring, _write, assigned, _replication)
+        ? WriteResponses.Updated(ring, _write, assigned, hasSecondDot: _unseen is { PreviousDot.Counter: > 0 }, _replication)
         : WriteResponses.Success(ring, _write, assigned, ViewOfWriter(), _siblingWarning, _replication);
 
     private WriterView ViewOfWriter() => WriterView.Of(

@@ -23,7 +23,7 @@ internal static class WriteResponses
     }
 
     /// <summary>An update supersedes all siblings, so the response has the whole value and its context.</summary>
-    public static Updated Updated(Ring ring, in WriteIntent write, DotAssigned assigned, Replication replication)
+    public static Updated Updated(Ring ring, in WriteIntent write, DotAssigned assigned, bool hasSecondDot, Replication replication)
     {
         var record = assigned.Record;
         var updated = write.Request.OmitsMetadata
@@ -33,7 +33,7 @@ internal static class WriteResponses
                 Presenter.VersionOf(ring, record));
         return updated with
         {
-            IsRetried = record.Siblings[0].WriteId.IsRetry,
+            IsRetried = write.Id.IsRetry || hasSecondDot,
             Replicas = write.Request.WantsReplicas ? replication.DurableNames() : [],
             IsRemote = replication.DependsOnRemoteFallback,
         };
