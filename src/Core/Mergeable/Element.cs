@@ -7,6 +7,13 @@ namespace AkkaKv.Protocol;
 /// <param name="Value">The field's JSON; empty in sets.</param>
 internal readonly record struct Element(ReadOnlyMemory<byte> Name, Dot Dot, HybridTimestamp Timestamp, ReadOnlyMemory<byte> Value)
 {
+    /// <summary>For an <see cref="Undecoded"/> run, its number of elements; otherwise 0.</summary>
+    public int UndecodedCount { get; private init; }
+
+    /// <summary>Stands for consecutive elements that an update does not touch. Its value is their encoding.</summary>
+    public static Element Undecoded(ReadOnlyMemory<byte> firstName, ReadOnlyMemory<byte> bytes, int count) =>
+        new(firstName, default, default, bytes) { UndecodedCount = count };
+
     /// <summary>Orders by name, then by dot.</summary>
     public static int Order(Element left, Element right)
     {

@@ -16,6 +16,20 @@ internal static class ElementEdits
         return names;
     }
 
+    /// <summary>The names that an update and its followers remove, add or put, in UTF-8 and in order.</summary>
+    public static List<byte[]> TouchedNames(MergeableUpdate update)
+    {
+        List<byte[]> names = [];
+        foreach (var one in update.Followers.Add(update))
+        {
+            var written = (one as UpdateSet)?.Add ?? ((UpdateMap)one).Put.Select(put => put.Name);
+            foreach (var name in written.Concat(one.Removals)) names.Add(Encoding.UTF8.GetBytes(name));
+        }
+
+        names.Sort(static (left, right) => left.AsSpan().SequenceCompareTo(right));
+        return names;
+    }
+
     /// <summary>The elements that an update adds or puts, in order.</summary>
     public static Element[] Written(MergeableUpdate update, Dot dot, HybridTimestamp timestamp) => LastOfEachName(update switch
     {

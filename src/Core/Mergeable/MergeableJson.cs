@@ -14,6 +14,7 @@ internal static class MergeableJson
 
     /// <summary>Leaves 128-bit sums ample room.</summary>
     private const int LongestNumberBytes = 32;
+    private const int EscapeBytes = 6;
 
     private static readonly SearchValues<byte> Escaped =
         SearchValues.Create([.. Enumerable.Range(0, ' ').Select(code => (byte)code), (byte)'"', (byte)'\\']);
@@ -58,6 +59,10 @@ internal static class MergeableJson
         WriteElements(ref size, state);
         return size.Length;
     }
+
+    /// <summary>False if the JSON of an encoded set or map is certainly within a size. Only escapes make JSON the larger form.</summary>
+    public static bool MayExceed(ReadOnlySpan<byte> state, int bytes) =>
+        (long)state.Length * EscapeBytes > bytes && state.Length + ((long)state.CountAny(Escaped) * (EscapeBytes - 1)) > bytes;
 
     /// <summary>The state in which one write has added everything in the JSON; null if that is not a value of the type.</summary>
     public static MergeableState? TryParse(MergeableType type, ReadOnlyMemory<byte> json, Dot dot, HybridTimestamp timestamp)

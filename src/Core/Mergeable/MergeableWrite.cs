@@ -17,9 +17,6 @@ internal sealed record MergeableWrite
     /// <summary>The most removals that a value keeps for additions that have not arrived.</summary>
     public const int PendingRemovalLimit = 1024;
 
-    /// <summary>A control character takes one byte in a state, and six in JSON.</summary>
-    private const int JsonBytesPerStateByte = 6;
-
     /// <summary>The update and its followers, with write IDs.</summary>
     public required MergeableUpdate Update { get; init; }
 
@@ -46,7 +43,8 @@ internal sealed record MergeableWrite
 
     public MergeableOutcome Apply(Record? stored)
     {
-        var live = LiveVersions(stored);
+        var partial = DecodeTouched(stored);
+        var live = LiveVersions(stored, partial);
         if (live.Exists(version => version.State?.Type != Update.Type))
             return MergeableOutcome.Rejected(new UnfitValue(UnfitValueReason.WrongType));
         var before = live.Count == 0 ? new MergeableState(Update.Type) : live[0].State!;
@@ -73,8 +71,9 @@ internal sealed record MergeableWrite
         }
 
         var bounded = WithinLimits(after);
-        var encoded = StateCodec.Encode(bounded with { Lineage = before.Lineage.Advance(Dot, past).Retain(bounded) });
-        if (CheckLimits(before, bounded, encoded.Length) is { } failure) return MergeableOutcome.Rejected(failure);
+        var lineage = before.Lineage.Advance(Dot, past);
+        var encoded = StateCodec.Encode(bounded with { Lineage = partial is null ? lineage.Retain(bounded) : lineage });
+        if (CheckLimits(stored, before, bounded, encoded) is { } failure) return MergeableOutcome.Rejected(failure);
         return new MergeableOutcome(encoded, expiresAt, CountRemembered(after) - CountRemembered(bounded), Failure: null);
     }
 
@@ -88,10 +87,22 @@ internal sealed record MergeableWrite
             : [.. state.PendingRemovals.OrderBy(removal => removal.AppliedAt).TakeLast(PendingRemovalLimit)],
     };
 
-    private List<MergedVersion> LiveVersions(Record? stored)
+    /// <summary>
+    /// In the usual case, decodes only the elements that the updates name. Returns null unless this actor wrote the only sibling, so the
+    /// lineage sheds its unused actors whenever it may gain one.
+    /// </summary>
+    private MergeableState? DecodeTouched(Record? stored)
+    {
+        if (Update is UpdateCounter || stored?.Siblings is not [var only] || only.Dot.Actor != Dot.Actor) return null;
+        if (only.ContentType != Update.Type.ContentType()) return null;
+        var state = StateCodec.TryDecode(Update.Type, only.Value, ElementEdits.TouchedNames(Update));
+        return state?.Lineage.IndexOf(Dot.Actor) >= 0 ? state : null;
+    }
+
+    private List<MergedVersion> LiveVersions(Record? stored, MergeableState? partial = null)
     {
         if (stored is null) return [];
-        var versions = MergeableVersions.Merge(stored);
+        var versions = partial is null ? MergeableVersions.Merge(stored) : [new MergedVersion(stored.Siblings[0], partial)];
         if (Policy == ConflictPolicy.LastWriteWins && versions.Count > 1)
             versions = [versions.MaxBy(version => (version.Version.Timestamp, version.Version.Dot))];
         var now = DateTimeOffset.FromUnixTimeMilliseconds(Now);
@@ -161,10 +172,13 @@ internal sealed record MergeableWrite
         return state with { Shares = shares };
     }
 
-    private RequestFailure? CheckLimits(MergeableState before, MergeableState after, int stateBytes)
+    private RequestFailure? CheckLimits(Record? stored, MergeableState before, MergeableState after, byte[] encoded)
     {
         if (after.Type == MergeableType.Counter) return MergeableLimits.CheckSum(before.Number, after.Number);
-        if ((long)stateBytes * JsonBytesPerStateByte <= ValueBytesLimit) return null;
-        return MergeableLimits.CheckSize(MergeableJson.Measure(before), MergeableJson.Measure(after), ValueBytesLimit);
+        if (!MergeableJson.MayExceed(encoded, ValueBytesLimit)) return null;
+
+        // The states may be only partly decoded.
+        var bytesBefore = LiveVersions(stored) is [{ State: { } whole }] ? MergeableJson.Measure(whole) : 0;
+        return MergeableLimits.CheckSize(bytesBefore, MergeableJson.Measure(StateCodec.TryDecode(after.Type, encoded)!), ValueBytesLimit);
     }
 }

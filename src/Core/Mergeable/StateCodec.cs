@@ -16,7 +16,7 @@ internal static class StateCodec
         writer.Number(FormatVersion);
         WriteLineage(writer, state.Lineage);
 
-        writer.Count(state.Elements.Length);
+        writer.Count(state.Elements.Sum(element => Math.Max(1, element.UndecodedCount)));
         foreach (ref readonly var element in state.Elements.AsSpan()) WriteElement(writer, element, state.Type);
         writer.Count(state.Shares.Length);
         foreach (var share in state.Shares) WriteShare(writer, share);
@@ -27,7 +27,13 @@ internal static class StateCodec
     }
 
     /// <summary>Returns null if the bytes are not a state. The result shares memory with them.</summary>
-    public static MergeableState? TryDecode(MergeableType type, ReadOnlyMemory<byte> bytes)
+    /// <param name="type">The type that the sibling's content type names.</param>
+    /// <param name="bytes">The sibling's value.</param>
+    /// <param name="names">
+    /// If given, in order, the elements with other names stay <see cref="Element.Undecoded"/>. Such a state can be edited under these names
+    /// and encoded with the same actors in its lineage, but not merged or rendered.
+    /// </param>
+    public static MergeableState? TryDecode(MergeableType type, ReadOnlyMemory<byte> bytes, List<byte[]>? names = null)
     {
         if (bytes.Span is not [Marker, FormatVersion, ..]) return null;
         try
@@ -37,7 +43,7 @@ internal static class StateCodec
             var state = new MergeableState(type)
             {
                 Lineage = lineage,
-                Elements = ReadElements(ref reader, lineage, type),
+                Elements = names is null ? ReadElements(ref reader, lineage, type) : ReadElements(ref reader, lineage, type, names),
                 Shares = ReadShares(ref reader, lineage),
                 PendingRemovals = ReadRemovals(ref reader, lineage),
                 Writes = ReadRecent(ref reader, lineage),
@@ -84,6 +90,12 @@ internal static class StateCodec
 
     private static void WriteElement(StateWriter writer, in Element element, MergeableType type)
     {
+        if (element.UndecodedCount > 0)
+        {
+            writer.Raw(element.Value.Span);
+            return;
+        }
+
         writer.Bytes(element.Name.Span);
         writer.Dot(element.Dot);
         if (type == MergeableType.Set) return;
@@ -94,15 +106,47 @@ internal static class StateCodec
     private static Element[] ReadElements(ref StateReader reader, Lineage lineage, MergeableType type)
     {
         var elements = new Element[reader.Count()];
-        for (var i = 0; i < elements.Length; i++)
-        {
-            elements[i] = type == MergeableType.Set
-                ? new Element(reader.Bytes(), reader.Dot(lineage), default, default)
-                : new Element(reader.Bytes(), reader.Dot(lineage), new HybridTimestamp(reader.Fixed64()), reader.Bytes());
-        }
-
+        for (var i = 0; i < elements.Length; i++) elements[i] = ReadElement(ref reader, lineage, type);
         return elements;
     }
+
+    private static Element[] ReadElements(ref StateReader reader, Lineage lineage, MergeableType type, List<byte[]> names)
+    {
+        List<Element> elements = [];
+        var left = reader.Count();
+        foreach (var name in names)
+        {
+            left -= SkipElements(ref reader, type, left, name, elements);
+            for (; left > 0 && reader.PeekBytes().SequenceEqual(name); left--) elements.Add(ReadElement(ref reader, lineage, type));
+        }
+
+        SkipElements(ref reader, type, left, before: null, elements);
+        return [.. elements];
+    }
+
+    /// <summary>Adds the elements before a name, or all that are left, as one undecoded run. Returns their number.</summary>
+    private static int SkipElements(ref StateReader reader, MergeableType type, int left, byte[]? before, List<Element> elements)
+    {
+        var first = reader;
+        var count = 0;
+        for (; count < left && (before is null || reader.PeekBytes().SequenceCompareTo(before) < 0); count++)
+        {
+            reader.SkipBytes();
+            reader.Number();
+            reader.Number();
+            if (type == MergeableType.Set) continue;
+            reader.Fixed64();
+            reader.SkipBytes();
+        }
+
+        var bytes = reader.Since(first.Position);
+        if (count > 0) elements.Add(Element.Undecoded(first.Bytes(), bytes, count));
+        return count;
+    }
+
+    private static Element ReadElement(ref StateReader reader, Lineage lineage, MergeableType type) => type == MergeableType.Set
+        ? new Element(reader.Bytes(), reader.Dot(lineage), default, default)
+        : new Element(reader.Bytes(), reader.Dot(lineage), new HybridTimestamp(reader.Fixed64()), reader.Bytes());
 
     private static void WriteShare(StateWriter writer, CounterShare share)
     {

@@ -10,6 +10,25 @@ internal ref struct StateReader(ReadOnlyMemory<byte> bytes)
 
     public readonly bool IsAtEnd => _position == _span.Length;
 
+    public readonly int Position => _position;
+
+    /// <summary>The bytes that have been read since an earlier position.</summary>
+    public readonly ReadOnlyMemory<byte> Since(int position) => bytes[position.._position];
+
+    /// <summary>The byte string that <see cref="Bytes"/> would read.</summary>
+    public readonly ReadOnlySpan<byte> PeekBytes()
+    {
+        var ahead = this;
+        var length = ahead.Count();
+        return _span.Slice(ahead._position, length);
+    }
+
+    public void SkipBytes()
+    {
+        var length = Count();
+        _position += length;
+    }
+
     public ulong Number()
     {
         ulong number = 0;

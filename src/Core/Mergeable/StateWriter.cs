@@ -56,6 +56,11 @@ internal sealed class StateWriter
     public void Bytes(ReadOnlySpan<byte> bytes)
     {
         Count(bytes.Length);
+        Raw(bytes);
+    }
+
+    public void Raw(ReadOnlySpan<byte> bytes)
+    {
         Reserve(bytes.Length);
         bytes.CopyTo(_buffer.AsSpan(_length));
         _length += bytes.Length;
