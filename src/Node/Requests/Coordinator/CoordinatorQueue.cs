@@ -167,6 +167,7 @@ internal sealed class CoordinatorQueue : ICoordinatorPort
 
     private Token? UnpacedKeyOf(IProtocolMessage request)
     {
+        if (request is MergeableUpdate) return LargeReadWindow.AllUpdates;
         if (request is not Get get || _coordinator.Ring!.Conflicts.IsStrong(get.Key.Span)) return null;
         var row = RowId.Of(get.Key);
         return _pacer.IsPaced(row, _coordinator.Now) ? null : row.Token;

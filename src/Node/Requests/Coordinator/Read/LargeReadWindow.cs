@@ -31,6 +31,9 @@ internal sealed class LargeReadWindow(long limitBytes, int waitingLimit)
     /// <summary>More than a read normally sends, so that requests are forgotten in batches.</summary>
     private const int RequestsPerRead = 16;
 
+    /// <summary>Updates count as one key, because more than <see cref="KeyBytes"/> of their records could fill a replica's lane.</summary>
+    public static readonly Token AllUpdates = new(0);
+
     private readonly Queue<LargeRead> _waiting = new();
     private readonly RunningRequests _unpaced = new();
 
