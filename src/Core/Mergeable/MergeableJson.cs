@@ -62,7 +62,7 @@ internal static class MergeableJson
 
     /// <summary>False if the JSON of an encoded set or map is certainly within a size. Only escapes make JSON the larger form.</summary>
     public static bool MayExceed(ReadOnlySpan<byte> state, int bytes) =>
-        (long)state.Length * EscapeBytes > bytes && state.Length + ((long)state.CountAny(Escaped) * (EscapeBytes - 1)) > bytes;
+        (long)state.Length * EscapeBytes > bytes && state.Length + ((long)CountEscaped(state) * (EscapeBytes - 1)) > bytes;
 
     /// <summary>The state in which one write has added everything in the JSON; null if that is not a value of the type.</summary>
     public static MergeableState? TryParse(MergeableType type, ReadOnlyMemory<byte> json, Dot dot, HybridTimestamp timestamp)
@@ -70,6 +70,17 @@ internal static class MergeableJson
         var template = new Element(default, dot, type == MergeableType.Set ? default : timestamp, default);
         var elements = type == MergeableType.Counter ? TryParseCounter(json, template) : TryParseElements(type, json, template);
         return elements is null ? null : new MergeableState(type) { Elements = elements, Lineage = Lineage.Of(dot) };
+    }
+
+    private static int CountEscaped(ReadOnlySpan<byte> state)
+    {
+        var count = 0;
+        foreach (var value in state)
+        {
+            if (Escaped.Contains(value)) count++;
+        }
+
+        return count;
     }
 
     public static bool TryParseNumber(ReadOnlySpan<byte> json, out Int128 number)

@@ -87,10 +87,11 @@ public sealed class DivergedCluster : IAsyncLifetime
     private Task UpdateSecondSideAsync(IEnumerable<string> prefixes, string quorum) => UpdateAllAsync(
         prefixes, node: 1, quorum, "--add 100", "--remove-member b --add-member a", "--remove-field pear --put-field apple=4");
 
-    private Task UpdateAllAsync(IEnumerable<string> prefixes, int node, string quorum, string counter, string set, string map) => Task.WhenAll(
-        from prefix in prefixes
-        from change in new[] { $"{prefix}counter {counter}", $"{prefix}set {set}", $"{prefix}map {map}" }
-        select UpdateAsync(Cluster, node, [.. change.Split(' '), "-w", quorum]));
+    private async Task UpdateAllAsync(IEnumerable<string> prefixes, int node, string quorum, string counter, string set, string map) =>
+        await Task.WhenAll(
+            from prefix in prefixes
+            from change in new[] { $"{prefix}counter {counter}", $"{prefix}set {set}", $"{prefix}map {map}" }
+            select UpdateAsync(Cluster, node, [.. change.Split(' '), "-w", quorum]));
 
     private async Task PostAsync(int node, string command)
     {
