@@ -17,7 +17,13 @@ internal sealed class EventQueue
     {
         if (!_events.TryDequeue(out var action, out var when)) return false;
         Now = when.At;
-        // Continuations must run inline within the event, not on a test runner thread.
+        RunInline(action);
+        return true;
+    }
+
+    /// <summary>Runs an action that may complete tasks. Under the test runner's context, they would continue on another thread.</summary>
+    public static void RunInline(Action action)
+    {
         var context = SynchronizationContext.Current;
         SynchronizationContext.SetSynchronizationContext(null);
         try
@@ -28,7 +34,5 @@ internal sealed class EventQueue
         {
             SynchronizationContext.SetSynchronizationContext(context);
         }
-
-        return true;
     }
 }

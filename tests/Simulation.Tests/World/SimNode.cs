@@ -273,6 +273,11 @@ internal sealed class SimNode : ICoordinatorPort
     public void Believe(SimNode other, bool isReachable, bool isLaneOpen = false)
     {
         if (other == this || IsPaused || IsReachable(other.Id) == isReachable) return;
+        EventQueue.RunInline(() => ChangeBelief(other, isReachable, isLaneOpen));
+    }
+
+    private void ChangeBelief(SimNode other, bool isReachable, bool isLaneOpen)
+    {
         if (isReachable)
         {
             _unreachable.Remove(other.Id);
