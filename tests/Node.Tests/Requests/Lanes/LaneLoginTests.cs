@@ -196,7 +196,7 @@ public sealed class LaneLoginTests
             new MultiGet([new Get(key)]), new MultiPut([new Put(key, "1"u8.ToArray())]),
             new Add(key, 1), new Add(key, 1) { TimeToLive = TimeSpan.FromMinutes(1) },
             new Acquire(key, Guid.NewGuid(), TimeSpan.FromSeconds(10)), new Release(key, Guid.NewGuid()), new WatchKeys(key),
-            new Transact([], [new Delete(key)]),
+            new Transact([], [new Delete(key)]), new UpdateSet(key) { Add = ["member"] },
         ];
     }
 }
