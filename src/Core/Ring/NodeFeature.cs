@@ -113,6 +113,12 @@ public enum NodeFeature
     SecondCopies = 38,
 
     /// <summary>
+    /// The node acknowledges no sloppy write with W=2 that only two nodes without a common partition hold. A node reports this feature only
+    /// while automatic replacement is on, and no ring requires it.
+    /// </summary>
+    ThirdCopies = 43,
+
+    /// <summary>
     /// The stored formats of version 0.3.0. The ring requires this feature once the upgrade is finalized. Values from 100 are reserved for
     /// such levels.
     /// </summary>

@@ -22,6 +22,6 @@ internal sealed record DowntimeInfo
 {
     public string ReplicaId { get; set; } = "";
 
-    [Description("For how long the node has continuously suspected the member, and received nothing from it.")]
+    [Description("For how long the member has been suspected and silent. A restarted node may continue the count of the other members.")]
     public long Seconds { get; set; }
 }

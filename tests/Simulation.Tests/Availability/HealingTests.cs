@@ -15,4 +15,13 @@ public sealed class HealingTests(ITestOutputHelper output)
         output, "replacement", 20, Simulation.RunReplacing,
         "replaced by a spare", "replaced by the other members", "replaced after its return", "replaced again",
         "spare replaced during its rebuild");
+
+    [Fact]
+    public void Members_that_are_cut_off_together_should_lose_no_acknowledged_write() => Seeds.Run(
+        output, "pairs", 20, (seed, trace) => Simulation.RunReplacingSeveral(seed, trace),
+        "replaced as a pair", "network partition recognized");
+
+    [Fact]
+    public void Client_responses_should_reveal_sloppy_writes_without_a_third_copy() =>
+        Seeds.Find(output, "no third copy", (21, 400), seed => Simulation.RunReplacingSeveral(seed, trace: null, skipsThirdCopies: true));
 }

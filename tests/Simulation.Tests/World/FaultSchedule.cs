@@ -43,8 +43,8 @@ internal sealed class FaultSchedule
         if (!faults.AreNone) Every(20, () => Notice(chance: 0.5));
         if (faults.ReplaceAfterMilliseconds == 0) return;
         _replacement = new SimReplacement(_simulation);
-        _simulation.Events.After(Chance.Between(0, 50_000), _replacement.IsolateOneNode);
-        Every(8 * faults.ReplaceAfterMilliseconds, _replacement.IsolateOneNode);
+        _simulation.Events.After(Chance.Between(0, 50_000), _replacement.IsolateNodes);
+        Every(8 * faults.ReplaceAfterMilliseconds, _replacement.IsolateNodes);
         Every(15, _replacement.Tick);
     }
 

@@ -72,8 +72,11 @@ internal sealed record Faults
     /// <summary>Members join and leave, and partitions move.</summary>
     public int RingChangeEveryMilliseconds { get; init; }
 
-    /// <summary>Single nodes are cut off, and a member that is down for this long is replaced.</summary>
+    /// <summary>Nodes are cut off, and a member that is down for this long is replaced.</summary>
     public int ReplaceAfterMilliseconds { get; init; }
+
+    /// <summary>How many of those nodes are cut off at once. They can still reach each other.</summary>
+    public int IsolatedTogether { get; init; } = 1;
 
     /// <summary>A purge of a partition starts, finds nothing to remove, and stays open.</summary>
     public int PurgeEveryMilliseconds { get; init; }

@@ -1,7 +1,7 @@
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// Isolates single nodes for times around the replacement delay, and lets every node apply the real <see cref="ReplacementPolicy"/> to its
+/// Isolates a few nodes for times around the replacement delay, and lets every node apply the real <see cref="ReplacementPolicy"/> to its
 /// own ring and to the reports of the members that it can reach.
 /// </summary>
 /// <remarks>A proposal takes time, in which the member may return. A replaced node serves clients until it learns of its replacement.</remarks>
@@ -13,6 +13,7 @@ internal sealed class SimReplacement(Simulation simulation)
     private readonly List<SimNode> _replaced = [];
     private readonly HashSet<SimNode> _proposing = [];
     private readonly int _delayMilliseconds = simulation.Faults.ReplaceAfterMilliseconds;
+    private readonly int _isolatedTogether = simulation.Faults.IsolatedTogether;
     private SimNode? _spare;
     private bool _isOver;
 
@@ -21,20 +22,36 @@ internal sealed class SimReplacement(Simulation simulation)
     /// <summary>From 5 to 15. Small clusters are more likely, because a failure in them affects more keys.</summary>
     public static int DrawNodes(Chance chance) => chance.Between(5, chance.Of(0.75) ? 7 : 15);
 
-    public void IsolateOneNode()
+    public void IsolateNodes()
     {
         if (_isOver || _replaced.Count >= 2) return;
         var candidates = simulation.Members.Where(member => member.Disk.Rows.Count > 0).DefaultIfEmpty(simulation.Members[0]);
-        Isolate(Chance.OneOf(candidates.ToList()), minimumDelays: 0);
+        if (_isolatedTogether == 1) Isolate([Chance.OneOf(candidates.ToList())], minimumDelays: 0);
+        else Isolate(DrawGroup(), minimumDelays: 3);
     }
 
-    /// <summary>Cuts a node off for a number of replacement delays, and up to six more.</summary>
-    private void Isolate(SimNode node, int minimumDelays)
+    /// <summary>Prefers members that share no partition, because no others are replaced together.</summary>
+    private List<SimNode> DrawGroup()
+    {
+        var members = simulation.Members.ToList();
+        Chance.Shuffle(members);
+        List<SimNode> group = [];
+        while (group.Count < _isolatedTogether)
+            group.Add(members.Except(group).MinBy(member => group.Count(other => SharePartition(member, other)))!);
+        return group;
+
+        bool SharePartition(SimNode one, SimNode other) => simulation.Ring.OwnerLists
+            .Any(list => list.Owners.Count(owner => owner.ReplicaId == one.Id || owner.ReplicaId == other.Id) == 2);
+    }
+
+    /// <summary>Cuts nodes off from the others for a number of replacement delays, and up to six more.</summary>
+    private void Isolate(List<SimNode> group, int minimumDelays)
     {
         if (_isOver) return;
-        var links = simulation.Nodes.Where(other => other != node).SelectMany(other => new[] { (node, other), (other, node) }).ToList();
+        var links = simulation.Nodes.Except(group)
+            .SelectMany(other => group.SelectMany(node => new[] { (node, other), (other, node) })).ToList();
         foreach (var (from, to) in links) simulation.Network.Cut(from, to);
-        simulation.Trace.Add($"cut off {node}");
+        simulation.Trace.Add($"cut off {string.Join(' ', group)}");
         simulation.Events.After((1_000 * minimumDelays * _delayMilliseconds) + Chance.Between(0, 6_000 * _delayMilliseconds), () =>
         {
             foreach (var (from, to) in links) simulation.Network.Heal(from, to);
@@ -78,6 +95,8 @@ internal sealed class SimReplacement(Simulation simulation)
     {
         var verdict = new ReplacementPolicy(Gather(node), TimeSpan.FromMilliseconds(_delayMilliseconds)).Decide();
         if (verdict?.Info.Obstacle is not null) simulation.Checker.Cover("replacement blocked");
+        if (verdict?.Info.Obstacle?.EndsWith("network partition", StringComparison.Ordinal) == true)
+            simulation.Checker.Cover("network partition recognized");
         if (verdict?.Plan is not { } plan) return;
         _proposing.Add(node);
         simulation.Events.After(Chance.Between(1_000, 50_000), () =>
@@ -91,6 +110,8 @@ internal sealed class SimReplacement(Simulation simulation)
     {
         var members = simulation.Members.Count;
         if (simulation.Ring.IsMoving && lost == _spare) simulation.Checker.Cover("spare replaced during its rebuild");
+        if (_replaced.Any(earlier => CanAsk(earlier, lost) && earlier.Ring.MemberOf(earlier.Id) is not null))
+            simulation.Checker.Cover("replaced as a pair");
         _replaced.Add(lost);
         simulation.Moves.Uninformed = _replaced;
         simulation.Moves.Decide(plan.After);
@@ -103,7 +124,7 @@ internal sealed class SimReplacement(Simulation simulation)
     private void FailSpare(SimNode spare)
     {
         _spare = spare;
-        if (Chance.Of(0.7)) simulation.Events.After(Chance.Between(0, 60_000), () => Isolate(spare, minimumDelays: 6));
+        if (Chance.Of(0.7)) simulation.Events.After(Chance.Between(0, 60_000), () => Isolate([spare], minimumDelays: 6));
     }
 
     private ReplacementEvidence Gather(SimNode node)
@@ -111,7 +132,10 @@ internal sealed class SimReplacement(Simulation simulation)
         var responding = simulation.Nodes.Where(other => CanAsk(node, other)).ToList();
         var reports = responding.Where(other => node.Ring.MemberOf(other.Id) is not null).ToDictionary(witness => witness.Id, ReportOf);
         var spares = responding.Where(other => node.Ring.StateOf(other.Id) is null);
-        return new ReplacementEvidence(node.Ring, reports, [.. spares.Select(spare => new SpareNode(SimMoves.CardOf(spare), AmpleBytes))]);
+        return new ReplacementEvidence(node.Ring, reports, [.. spares.Select(spare => new SpareNode(SimMoves.CardOf(spare), AmpleBytes))])
+        {
+            HasThirdCopies = true,
+        };
     }
 
     private WitnessReport ReportOf(SimNode witness)

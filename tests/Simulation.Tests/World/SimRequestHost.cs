@@ -84,7 +84,12 @@ internal sealed class SimRequestHost : IRequestHost, IPeerView
         return _node.CatchUp.IsBehind(token) && !(Simulation.Bug == PlantedBug.CaughtUpTooEarly && isAnyHeard);
     }
 
-    public bool Supports(ReplicaId member, NodeFeature feature) => feature != NodeFeature.Relays || Simulation.NodeOf(member).SupportsRelays;
+    public bool Supports(ReplicaId member, NodeFeature feature) => feature switch
+    {
+        NodeFeature.Relays => Simulation.NodeOf(member).SupportsRelays,
+        NodeFeature.ThirdCopies => Simulation.RequiresThirdCopies,
+        _ => true,
+    };
 
     public bool AllSupport(NodeFeature feature) => true;
 

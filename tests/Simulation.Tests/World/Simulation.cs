@@ -73,6 +73,7 @@ internal sealed class Simulation
         HandsOver = TellsHints = Hedges = !isScripted;
         Faults = faults ?? Faults.Draw(Chance);
         HintLimitBytes = Faults.HintLimitBytes;
+        RequiresThirdCopies = Faults.ReplaceAfterMilliseconds > 0;
         RowCacheBytes = isScripted && isModelled ? 0 : (seed % 3) switch { 0 => 0, 1 => 512, _ => 8 * 1024 };
         Network = new SimNetwork(this);
         Moves = new SimMoves(this);
@@ -123,6 +124,9 @@ internal sealed class Simulation
 
     /// <summary>The setting <c>akkakv.request.sloppy-reads</c>, which a node reads when it starts.</summary>
     public bool HasSloppyReads { get; set; }
+
+    /// <summary>Whether coordinators follow the rule of <see cref="ThirdCopies"/>, as they do with automatic replacement.</summary>
+    public bool RequiresThirdCopies { get; set; }
 
     public Faults Faults { get; set; }
 
@@ -299,6 +303,22 @@ internal sealed class Simulation
         var faults = (shape.Of(0.5) ? Faults.Draw(new Chance(seed)) : Faults.None) with { ReplaceAfterMilliseconds = shape.Between(30, 100) };
         var simulation = With(faults, seed, SimReplacement.DrawNodes(shape), isTraced: trace is not null, spares: shape.Between(0, 2), isModelled: false);
         simulation.HasShortHistories = true;
+        return Run(simulation, trace);
+    }
+
+    /// <summary>Runs a seed in which two or three members are cut off together, while clients keep using both sides.</summary>
+    public static IReadOnlyDictionary<string, int> RunReplacingSeveral(int seed, Action<string>? trace, bool skipsThirdCopies = false)
+    {
+        var shape = new Chance(seed ^ 0x5eed);
+        var faults = (shape.Of(0.3) ? Faults.Draw(new Chance(seed)) : Faults.None) with
+        {
+            ReplaceAfterMilliseconds = shape.Between(80, 150),
+            IsolatedTogether = shape.OneOf([2, 2, 2, 3]),
+        };
+        var simulation = With(
+            faults, seed, shape.Between(8, 12), isTraced: trace is not null, spares: shape.Between(0, 2), isModelled: false);
+        simulation.HasShortHistories = true;
+        simulation.RequiresThirdCopies = !skipsThirdCopies;
         return Run(simulation, trace);
     }
 

@@ -15,6 +15,12 @@ internal sealed record SpareNode(MemberCard Card, long? AvailableBytes);
 internal sealed record ReplacementEvidence(
     Ring Ring, IReadOnlyDictionary<ReplicaId, WitnessReport> Reports, IReadOnlyList<SpareNode> Spares)
 {
+    /// <summary>True if all members have <see cref="NodeFeature.ThirdCopies"/>.</summary>
+    public bool HasThirdCopies { get; init; }
+
+    /// <summary>The members that have not responded.</summary>
+    public IEnumerable<RingMember> Absent => Ring.Members.Where(member => !Reports.ContainsKey(member.ReplicaId));
+
     /// <summary>The mean size of one replica of a partition on disk.</summary>
     public long PartitionBytes => Reports.Values.Sum(report => report.DataBytes) / Math.Max(1, Reports.Keys.Sum(Ring.PartitionsOf));
 

@@ -8,25 +8,42 @@ internal sealed record ReplacementVerdict(ReplacementInfo Info, RingPlan? Plan =
 
 /// <summary>Decides whether a member that is down is declared lost, and which nodes get its partitions. Pure.</summary>
 /// <remarks>
-/// It acts only on a single failure that all other members confirm. A second absent member may be the sign of a rack or data center
-/// outage, and the two may hold the only copies of a write. A wrong verdict costs a rebuild, but loses no write that a quorum has stored,
-/// because the ring change fences the member.
+/// It acts on a failure that all responding members confirm, and that is independent of any others (<see cref="FailureIndependence"/>).
+/// Each verdict concerns one member. A wrong one costs a rebuild, but loses no write that a quorum has stored, because the ring change
+/// fences the member.
 /// </remarks>
 internal sealed class ReplacementPolicy(ReplacementEvidence evidence, TimeSpan replaceAfter)
 {
     /// <summary>Partitions differ in size, and compactions need room.</summary>
     private const double SpaceMargin = 1.5;
 
+    private readonly FailureIndependence _independence = new(evidence, replaceAfter);
+
     private Ring Ring => evidence.Ring;
 
-    /// <summary>Returns null if every member has responded.</summary>
+    /// <summary>
+    /// The verdict on the member that has been down longest, unless another can be replaced now or lacks only a spare. Returns null if
+    /// every member has responded.
+    /// </summary>
     public ReplacementVerdict? Decide()
     {
-        var absent = Ring.Members.Where(member => !evidence.Reports.ContainsKey(member.ReplicaId)).ToList();
-        if (absent.MaxBy(evidence.DowntimeOf) is not { } down) return null;
+        List<ReplacementVerdict> verdicts = [];
+        foreach (var down in evidence.Absent.OrderByDescending(evidence.DowntimeOf))
+        {
+            if (verdicts.Count > 0 && evidence.DowntimeOf(down) < replaceAfter) break;
+            var verdict = DecideOn(down);
+            if (verdict.Plan is not null) return verdict;
+            verdicts.Add(verdict);
+        }
+
+        return verdicts.Find(verdict => verdict.Info.NeedsSpare) ?? verdicts.FirstOrDefault();
+    }
+
+    private ReplacementVerdict DecideOn(RingMember down)
+    {
         var secondsLeft = (long)Math.Ceiling((replaceAfter - evidence.DowntimeOf(down)).TotalSeconds);
         var info = new ReplacementInfo { Member = down.Name, SecondsLeft = Math.Max(0, secondsLeft) };
-        if (FindObstacle(down, absent) is { } obstacle) return new(info with { Obstacle = obstacle });
+        if (FindObstacle(down) is { } obstacle) return new(info with { Obstacle = obstacle });
 
         string? shortage = null;
         foreach (var edits in Alternatives(down))
@@ -47,10 +64,10 @@ internal sealed class ReplacementPolicy(ReplacementEvidence evidence, TimeSpan r
 
     private static int ReplicasOf(RingDocument ring) => RingCopies.Possible(ring).Sum(dataCenter => dataCenter.Replicas);
 
-    private string? FindObstacle(RingMember down, List<RingMember> absent)
+    private string? FindObstacle(RingMember down)
     {
         if (Ring.Document.SuspendsReplacement) return "an operator has suspended automatic replacement";
-        if (absent.Find(member => member != down) is { } other) return $"{other.Name} is not responding either";
+        if (_independence.FindObstacle(down) is { } dependency) return dependency;
         if (FindLostCoOwner(down) is { } earlier) return $"the replicas of {earlier.Name} are still being rebuilt from it";
         foreach (var (witness, report) in evidence.Reports)
         {
@@ -68,12 +85,13 @@ internal sealed class ReplacementPolicy(ReplacementEvidence evidence, TimeSpan r
 
     /// <summary>
     /// A lost member that still owns a partition together with this one, which may then hold the last copy of a write. A member that only
-    /// receives the lost member's partitions, as a spare does, has no such co-owner.
+    /// receives the lost member's partitions, as a spare does, has no such co-owner. One in another data center usually does not count:
+    /// its rebuild may be waiting for this member, so the two would block each other.
     /// </summary>
     private RingMember? FindLostCoOwner(RingMember down) => Ring.OwnerLists
         .Where(list => list.Owners.Contains(down))
         .SelectMany(list => list.Owners)
-        .FirstOrDefault(owner => owner.State == RingMemberState.Lost);
+        .FirstOrDefault(owner => owner.State == RingMemberState.Lost && _independence.MayBeOnlyHolders(down, owner));
 
     /// <summary>A spare on the same rack comes first, because it moves the least data.</summary>
     private IEnumerable<RingEdit[]> Alternatives(RingMember down)
@@ -111,6 +129,8 @@ internal sealed class ReplacementPolicy(ReplacementEvidence evidence, TimeSpan r
         foreach (var (index, partitions) in plan.Copies.CountBy(copy => copy.Target))
         {
             var receiver = plan.After.Members[index];
+            // An absent member gets its share when it returns. If it is replaced instead, that share is redirected.
+            if (evidence.Absent.Any(member => member.ReplicaId == receiver.ReplicaId)) continue;
             var available = evidence.AvailableBytesOf(receiver.ReplicaId);
             if (available is null) return $"the free disk space of {receiver.Name} is unknown";
             var needed = (long)(partitions * partitionBytes);

@@ -14,7 +14,8 @@ namespace AkkaKv.Node;
 /// <para>A ring that enforces access control also requires <see cref="NodeFeature.ProtectedAkkaPort"/>, without listing it. Anyone who
 /// reaches the Akka port of one member can act as a node, and would bypass every check.</para>
 /// </remarks>
-internal sealed class NodeFeatures(ReplicaId self, PeerProgressFile peerProgress, SecuritySettings security, bool hasBroker = false)
+internal sealed class NodeFeatures(
+    ReplicaId self, PeerProgressFile peerProgress, SecuritySettings security, bool hasBroker = false, bool replacesMembers = false)
 {
     /// <summary>The maximum number of non-members to track. Each of them reports its features twice a second.</summary>
     private const int OutsideLimit = 1_024;
@@ -30,12 +31,13 @@ internal sealed class NodeFeatures(ReplicaId self, PeerProgressFile peerProgress
 
     /// <summary>The features of this release.</summary>
     public static ImmutableArray<NodeFeature> Own { get; } =
-        [.. Enum.GetValues<NodeFeature>().Except([NodeFeature.ProtectedAkkaPort, NodeFeature.Channels])];
+        [.. Enum.GetValues<NodeFeature>().Except([NodeFeature.ProtectedAkkaPort, NodeFeature.Channels, NodeFeature.ThirdCopies])];
 
     /// <summary>The features that this node supports: those of its release, and those that depend on its settings.</summary>
     public ImmutableArray<NodeFeature> Supported { get; } = Own
         .AddRange(security.IsAkkaPortProtected ? new[] { NodeFeature.ProtectedAkkaPort } : [])
-        .AddRange(hasBroker ? new[] { NodeFeature.Channels } : []);
+        .AddRange(hasBroker ? new[] { NodeFeature.Channels } : [])
+        .AddRange(replacesMembers ? new[] { NodeFeature.ThirdCopies } : []);
 
     /// <summary>False to withhold <see cref="NodeFeature.Transactions"/> for as long as the ring does not require it.</summary>
     public bool AllowsTransactions { get; init; } = true;

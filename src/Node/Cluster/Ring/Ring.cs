@@ -105,6 +105,9 @@ internal sealed class Ring
     /// <summary>Tells which strong keys are available together.</summary>
     public OwnerSets OwnerSets => field ??= new OwnerSets(this);
 
+    /// <summary>Tells which sloppy writes need a third copy.</summary>
+    public ThirdCopies ThirdCopies => field ??= new ThirdCopies(this);
+
     /// <summary>Seals and opens the context tokens that clients carry.</summary>
     public ContextSeal ContextCodec { get; }
 

@@ -10,16 +10,21 @@ internal sealed class MemberReplacement(NodeContext node, PeerTable peers, Membe
     /// <summary>Each one is asked for its disk space, and may be planned for.</summary>
     private const int SpareLimit = 16;
 
+    private readonly InheritedDowntimes _inherited = new(() => peers.Liveness.Downtimes);
     private volatile ReplacementInfo? _latest;
 
     /// <summary>Null unless a member is down, and this node decides on it. Any thread may read it.</summary>
     public ReplacementInfo? Latest => _latest;
 
+    /// <summary>The members that this node sees as down, and for how long. Any thread may read it.</summary>
+    public IReadOnlyDictionary<ReplicaId, TimeSpan> Downtimes => _inherited.Read();
+
     /// <summary>Returns the name of the member that it has declared lost; usually null. One call at a time.</summary>
     /// <exception cref="RingChangeException">The change was not decided.</exception>
     public async Task<string?> CheckAsync(TimeSpan replaceAfter)
     {
-        if (node.Ring is not { } ring || peers.Liveness.Downtimes.Count == 0 || !IsFirstReachableIn(ring))
+        await InheritDowntimesAsync().ConfigureAwait(false);
+        if (node.Ring is not { } ring || Downtimes.Count == 0 || !IsFirstReachableIn(ring))
         {
             _latest = null;
             return null;
@@ -48,15 +53,27 @@ internal sealed class MemberReplacement(NodeContext node, PeerTable peers, Membe
     private bool IsFirstReachableIn(Ring ring) =>
         !ring.Members.Select(member => member.ReplicaId).TakeWhile(member => member != node.Self).Any(peers.IsReachable);
 
+    private async Task InheritDowntimesAsync()
+    {
+        if (node.Ring is not { } ring || !_inherited.NeedsReports()) return;
+        var witnesses = await AskWitnessesAsync(ring).ConfigureAwait(false);
+        _inherited.Inherit(new ReplacementEvidence(ring, witnesses, Spares: []));
+    }
+
     private async Task<ReplacementEvidence> GatherAsync(Ring ring)
     {
         var cards = peers.Waiting.Outside(ring).Select(waiting => waiting.Card)
             .Where(card => ring.Document.Features.All(feature => peers.Features.Knows(new ReplicaId(card.Replica), feature)));
         var spares = await Task.WhenAll(cards.Take(SpareLimit).Select(AskSpareAsync)).ConfigureAwait(false);
+        var witnesses = await AskWitnessesAsync(ring).ConfigureAwait(false);
+        return new ReplacementEvidence(ring, witnesses, spares) { HasThirdCopies = peers.Features.AllKnow(NodeFeature.ThirdCopies) };
+    }
+
+    private async Task<Dictionary<ReplicaId, WitnessReport>> AskWitnessesAsync(Ring ring)
+    {
         var responses = await reports.GatherAsync(ring, withHistory: false).ConfigureAwait(false);
-        var witnesses = responses.Where(response => ring.MemberOf(response.Key) is not null)
+        return responses.Where(response => ring.MemberOf(response.Key) is not null)
             .ToDictionary(response => response.Key, response => Read(response.Value, ring));
-        return new ReplacementEvidence(ring, witnesses, spares);
     }
 
     private async Task<SpareNode> AskSpareAsync(MemberCard card)

@@ -80,7 +80,9 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerProgress
     public HeartbeatDelays Lateness { get; } = new();
 
     /// <summary>The features that each member's release supports.</summary>
-    public NodeFeatures Features { get; } = new(context.Self, peerProgress, context.Settings.Security, context.Settings.Redis is not null)
+    public NodeFeatures Features { get; } = new(
+        context.Self, peerProgress, context.Settings.Security, hasBroker: context.Settings.Redis is not null,
+        replacesMembers: context.Settings.Cluster.ReplaceAfter is not null)
     {
         AllowsTransactions = context.Settings.AllowsTransactions,
         SoleCopies = new SoleCopies(context.Self, peerProgress, disk.Directory.Starts),

@@ -47,6 +47,9 @@ internal sealed class CoordinatorEnvironment(RequestSettings settings, IRequestH
 
     public Func<Token, bool> IsCatchingUp { get; } = host.Peers.IsCatchingUp;
 
+    /// <summary>True if this node follows the rule of <see cref="ThirdCopies"/>.</summary>
+    public bool RequiresThirdCopies => host.Peers.Supports(Self, NodeFeature.ThirdCopies);
+
     public bool HasKeyIndex(ReplicaId member) => host.Peers.Supports(member, NodeFeature.KeyIndex);
 
     public bool IsOnThisLoop(Token token) => host.IsOnThisLoop(token);

@@ -25,7 +25,7 @@ internal static class SelfReport
         report.Replacement = node.Replacement.Latest;
         report.Down =
         [
-            .. node.Peers.Liveness.Downtimes
+            .. node.Replacement.Downtimes
                 .Select(down => new DowntimeInfo { ReplicaId = down.Key.ToString(), Seconds = (long)down.Value.TotalSeconds }),
         ];
         report.TransferLimits = TransferLimits(node);

@@ -58,15 +58,6 @@ public sealed class ReplacementPolicyTests
     }
 
     [Fact]
-    public void Second_absent_member_should_prevent_the_replacement()
-    {
-        var ring = RingOf(nodes: 6, node => $"r{node % 3}");
-        _reports.Remove(new(4));
-
-        AssertBlocked(ring, "n4 is not responding either", needsSpare: false);
-    }
-
-    [Fact]
     public void Member_that_still_reaches_it_should_prevent_the_replacement()
     {
         var ring = RingOf(nodes: 5);

@@ -15,6 +15,7 @@ namespace AkkaKv.Node;
 /// merely slow needs no hints (scylladb#4191). If it acknowledges later, its hint is withdrawn.</para>
 /// <para>A coordinator that is not an owner acts as the fallback for the first owner that needs one. It stores its copy with hints for all
 /// owners.</para>
+/// <para>A write that relies on a fallback node may need one more slot than W (<see cref="ThirdCopies"/>).</para>
 /// <para>A write does not give up on an owner that has just joined (<see cref="StartingOwners"/>).</para>
 /// <para>The bit masks have one bit per slot, in the order of <see cref="_owners"/>.</para>
 /// </remarks>
@@ -103,8 +104,8 @@ internal sealed class Replication
 
     public QuorumRequirement Requirement => _requirement;
 
-    /// <summary>True once W slots are filled.</summary>
-    public bool HasQuorum => _tally.HasQuorum;
+    /// <summary>True once enough slots are filled.</summary>
+    public bool HasQuorum => _tally.HasQuorum && !LacksThirdCopy;
 
     /// <summary>
     /// True while the quorum depends on fallback nodes and an owner's response is pending. Only that owner can report earlier writes,
@@ -123,8 +124,8 @@ internal sealed class Replication
         2 * BitOperations.PopCount(_reachable) <= _owners.Length
         || 2 * _requirement.Groups[0].Required <= _requirement.Groups[0].Owners.Length;
 
-    /// <summary>True once W slots can no longer be filled.</summary>
-    public bool CannotReachQuorum => _tally.CannotReachQuorum;
+    /// <summary>True once enough slots can no longer be filled.</summary>
+    public bool CannotReachQuorum => _tally.CannotReachQuorum || (!_tally.IsWaiting && _pending == 0 && LacksThirdCopy);
 
     /// <summary>True once each owner has the write or a durable hint, or no node is left to store its hint.</summary>
     public bool IsWrittenOrHinted => _writtenOrHinted == All;
@@ -136,7 +137,9 @@ internal sealed class Replication
     public bool DependsOnRemoteFallback => _fallbacks is not null && !IsMetByOwners
         && _fallbacks.Exists(fallback => fallback.IsRemote && _tally.Durable.Contains(fallback.Node));
 
-    public RequestTimeout TimedOut() => _requirement.TimedOut(_tally.Weakest);
+    public RequestTimeout TimedOut() => _tally.HasQuorum && LacksThirdCopy
+        ? new RequestTimeout(_tally.Copies, ThirdCopies.Copies) { Level = _requirement.Level, Cause = ThirdCopies.Missing }
+        : _requirement.TimedOut(_tally.Weakest);
 
     /// <summary>The response once <see cref="CannotReachQuorum"/>. Other owners may have the write, so its outcome is unknown.</summary>
     public RequestTimeout Shortfall() => _rejection is var (owner, refusal)
@@ -155,6 +158,8 @@ internal sealed class Replication
     private ulong All => GroupMasks.First(_owners.Length);
 
     private bool IsOwner => SlotOf(Self) >= 0;
+
+    private bool LacksThirdCopy => !IsMetByOwners && _tally.Copies == 2 && NeedsThirdCopy(_tally.Durable);
 
     private static ulong Bit(int slot) => 1UL << slot;
 
@@ -200,8 +205,25 @@ internal sealed class Replication
     {
         if (_reachable == All && IsOwner && _requirement.CanBeMet) return null;
         var shortfall = _requirement.Unreachable(MayRespond);
-        if (shortfall is not null && !_isStrict) shortfall = CheckAvailabilityWithFallbacks();
+        if (shortfall is not null && !_isStrict) shortfall = CheckAvailabilityWithFallbacks() ?? CheckThirdCopy();
         return _needsSecondCopy && shortfall is { DataCenter: "" } ? shortfall with { Cause = TiebreakerQuorums.NoSecondCopy } : shortfall;
+    }
+
+    private NotEnoughReplicas? CheckThirdCopy()
+    {
+        var reachable = _ring.Members.Select(member => member.ReplicaId)
+            .Where(node => node == Self || _coordinator.Environment.IsReachable(node));
+        return NeedsThirdCopy(reachable)
+            ? new NotEnoughReplicas(ThirdCopies.Copies, 2) { Level = _requirement.Level, Cause = ThirdCopies.Missing }
+            : null;
+    }
+
+    /// <summary>True if these are exactly two nodes, and the write must not depend on them alone.</summary>
+    private bool NeedsThirdCopy(IEnumerable<ReplicaId> holders)
+    {
+        if (_requirement.Groups[0].Required < 2 || _owners.Length < ThirdCopies.Copies) return false;
+        if (!_coordinator.Environment.RequiresThirdCopies || !ThirdCopies.ArePossibleIn(_ring, DataCenterOf(Self))) return false;
+        return holders.Take(ThirdCopies.Copies).ToList() is [var one, var other] && _ring.ThirdCopies.IsNeededWith(one, other);
     }
 
     private NotEnoughReplicas? CheckAvailabilityWithFallbacks()

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Numerics;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -28,6 +29,12 @@ internal sealed class WriteTally
 
     /// <summary>True once some group can no longer reach its quorum.</summary>
     public bool CannotReachQuorum => !_groups.IsMetBy(_filled | _waiting);
+
+    /// <summary>The number of nodes that have synced the write.</summary>
+    public int Copies => BitOperations.PopCount(_filled);
+
+    /// <summary>True while a slot can still be filled.</summary>
+    public bool IsWaiting => _waiting != 0;
 
     /// <summary>The group that is furthest from its quorum.</summary>
     public GroupCount Weakest => _groups.Weakest(group => _groups.CountIn(group, _filled));
