@@ -25,11 +25,20 @@ public sealed class MovingTests(ITestOutputHelper output)
         "pull failed", "pull resumed", "row ingested", "handoff failed", "partition dropped", "promised and seen");
 
     [Fact]
+    [Trait("Category", "Slow")]
+    public void Members_should_join_and_leave_while_another_data_center_is_down() => Seeds.Run(
+        output, "moving", 8, (seed, trace) => LeaveDuringOutageRun.Run(seed, trace), "hint delegated", "found after the outage");
+
+    [Fact]
+    public void Client_responses_should_reveal_a_dropped_delegated_hint() =>
+        Seeds.Find(output, "dropped hint", (1, 50), seed => LeaveDuringOutageRun.Run(seed, trace: null, dropsDelegatedHints: true));
+
+    [Fact]
     public void A_write_whose_first_dot_was_handed_off_should_mark_its_second_as_a_retry() =>
         Assert.Contains("put", Simulation.RunStreaming(seed: 86_613).Keys);
 
     [Theory]
-    [InlineData(nameof(PlantedBug.RangeDroppedEarly), 85)]
+    [InlineData(nameof(PlantedBug.RangeDroppedEarly), 122)]
     [InlineData(nameof(PlantedBug.PullResumesAfterReceivedRow), 4)]
     public void Client_responses_should_reveal(string bug, int likelySeed) =>
         Seeds.Find(output, bug, (likelySeed, 2_000), seed => Simulation.RunStreaming(seed, Enum.Parse<PlantedBug>(bug)));

@@ -118,6 +118,9 @@ public enum NodeFeature
     /// </summary>
     ThirdCopies = 43,
 
+    /// <summary>A node accepts <see cref="MessageKind.DelegatedHint"/>. No ring requires this feature.</summary>
+    DelegatedHints = 44,
+
     /// <summary>
     /// The stored formats of version 0.3.0. The ring requires this feature once the upgrade is finalized. Values from 100 are reserved for
     /// such levels.

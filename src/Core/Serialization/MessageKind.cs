@@ -307,4 +307,7 @@ public enum MessageKind
 
     /// <summary>The response to <see cref="MergeableUpdate"/>.</summary>
     Updated = 206,
+
+    /// <summary>A range hint that a leaving member passes to an owner.</summary>
+    DelegatedHint = 230,
 }

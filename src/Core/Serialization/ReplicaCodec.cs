@@ -54,6 +54,12 @@ internal static class ReplicaCodec
 
     public static PartitionPrepare FromWire(Wire.PartitionPrepare wire) => new(wire.FirstToken, wire.LastToken, wire.Round);
 
+    public static Wire.DelegatedHint ToWire(DelegatedHint hint) =>
+        new() { Target = hint.Target.Value, FirstToken = hint.FirstToken, LastToken = hint.LastToken, OldestAt = hint.OldestAt };
+
+    public static DelegatedHint FromWire(Wire.DelegatedHint wire) =>
+        new(new ReplicaId(wire.Target), wire.FirstToken, wire.LastToken, wire.OldestAt);
+
     public static Wire.HintReport ToWire(HintReport report) =>
         new() { Partitions = Wrap(report.Partitions), PartitionCount = (uint)report.PartitionCount };
 

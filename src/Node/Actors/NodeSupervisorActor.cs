@@ -182,8 +182,9 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         var streams = new NodeStreams(_node, _disk, _peers, _parts.Background, stage.Repair, replicas.AskAsync, moves.Log);
         var changes = Context.ActorOf(RingChangesActor.Props(_node, _disk, _peers, moves, _parts.Repairs, _life.LeaveDrain), "changes");
         _parts.RingChanges.Attach(changes);
+        var exchange = new DelegatingExchange(stage.Repair.Exchange, _peers, _disk.Hints, replicas.AskAsync, _node.Time);
         var transfers = Context.ActorOf(
-            TransferActor.Props(_node, _disk, moves, stage.Repair.Exchange, streams, replicas, stage.Settler, _parts.Reports), "transfers");
+            TransferActor.Props(_node, _disk, moves, exchange, streams, replicas, stage.Settler, _parts.Reports), "transfers");
         _ringSubscribers.Add(changes);
         _ringSubscribers.Add(transfers);
         Context.ActorOf(DiskActor.Props(_node, _disk, _life, streams, replicas, stage.Settler, _parts.RingChanges), "disks");

@@ -189,6 +189,7 @@ internal static class Samples
         ["replica-store-v1"] = new ReplicaStore(Bytes("name"), RecordCodec.Encode(Versions.OneSibling())),
         ["replica-store-hint-v1"] = new ReplicaStore(Bytes("name"), RecordCodec.Encode(Versions.OneSibling())) { HintFor = new ReplicaId(0x1122) },
         ["hint-settled-v1"] = new HintSettled(Bytes("name"), new ReplicaId(0x1122), 0x0123_4567_89AB_CDEF),
+        ["delegated-hint-v1"] = new DelegatedHint(Replica, FirstToken: 16, LastToken: 31, OldestAt: 1_500),
         ["hint-report-v1"] = new HintReport(new byte[] { 0x05, 0x80 }, 16),
         ["backlog-query-v1"] = new BacklogQuery([Replica]),
         ["backlog-report-v1"] = new BacklogReport(1_500, HasHints: true) { LagMilliseconds = 80 },

@@ -20,7 +20,8 @@ internal sealed class SimCopies : IPartitionExchange
         _node = node;
         _push = RemoteReplay.SenderForExchanges(node.Replica.Hints, node.Id, () => node.Ring, node.IsReachable, handoff.AskEachAsync);
         _side = new StoredCopies([node.Replica.Engine], node.Id, (_, request, _) => handoff.AskOwnAsync(request), _ => handoff.AskOwnAsync(new StoreBarrier()));
-        Copies = new StrayCopies(node.Replica.Hints, node.Id, _side, this, node.Time) { NewestRing = () => node.Ring, Remote = remote };
+        var exchange = new DelegatingExchange(this, node.Host, node.Replica.Hints, handoff.AskAsync, node.Time);
+        Copies = new StrayCopies(node.Replica.Hints, node.Id, _side, exchange, node.Time) { NewestRing = () => node.Ring, Remote = remote };
     }
 
     public StrayCopies Copies { get; }

@@ -103,6 +103,14 @@ internal sealed class SimHandoff : IHintSide, IRateLimiter
 
     public void TakeOverIfDue() => Run(_scheduler.StartTakeover(_node.Ring));
 
+    public async Task<ReplicaReply> AcceptAsync(DelegatedHint hint)
+    {
+        var reply = _node.StoresLostHints ? await _copies.Copies.AcceptAsync(hint) : new ReplicaStored();
+        if (reply is ReplicaStored) Simulation.Checker.Cover("hint delegated");
+        LookAfter();
+        return reply;
+    }
+
     private void Tick()
     {
         _isTicking = false;

@@ -161,6 +161,12 @@ internal sealed class SimLane : ILanePort
         Answer(work.Number, new ReplicaRefusal(RefusalReason.NotRelayed, "the lane is closed"), null);
     }
 
+    async void ILanePort.ToHandoff(ulong number, DelegatedHint hint)
+    {
+        var reply = await _node.Handoff.AcceptAsync(hint);
+        Answer(number, reply, null);
+    }
+
     void ILanePort.ToRedis(ulong number, RedisRequest request) => throw new SimulationFault("Simulated nodes do not publish.");
 
     void ILanePort.ToCoordinator(Token token, CoordinatorWork work)

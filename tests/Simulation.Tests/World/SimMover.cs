@@ -30,7 +30,8 @@ internal sealed class SimMover
         var loader = node.Replica.CreateLoader(Repair, Simulation.Moves.HistoryOf, ingests: seed % 7 != 0);
         var copy = new RangeCopy(source, Repair.SendAsync, Repair.Server, loader, Repair, node.Time) { FrameBytes = seed % 2 == 0 ? 1 : 400 };
         _scheduler = new MoveScheduler(node.Id, seed % 4 == 0 ? 4 : 64, RetryMilliseconds, _moves.Log.IsComplete);
-        _worker = new MoveWorker(node.Id, SimRepair.Shape, Repair, _moves.Log, copy, Repair.Settler, Repair, QueryStoresAsync);
+        var exchange = new DelegatingExchange(Repair, node.Host, node.Replica.Hints, node.Handoff.AskAsync, node.Time);
+        _worker = new MoveWorker(node.Id, SimRepair.Shape, Repair, _moves.Log, copy, Repair.Settler, exchange, QueryStoresAsync);
     }
 
     public SimRepair Repair { get; }

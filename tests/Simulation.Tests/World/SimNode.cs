@@ -78,6 +78,8 @@ internal sealed class SimNode : ICoordinatorPort
 
     public SimStorage Replica { get; private set; }
 
+    public SimHandoff Handoff => _handoff!;
+
     public SimMover Mover => _mover ??= new SimMover(this);
 
     public SimTransactions Transactions => _transactions ??= new SimTransactions(this);
@@ -128,7 +130,7 @@ internal sealed class SimNode : ICoordinatorPort
     /// <summary>False for a planted bug: the node does not tell its peers that it has crashed.</summary>
     public bool ReportsCrashes { get; set; } = true;
 
-    /// <summary>False for a planted bug: the node takes over the hints of a lost member without storing any.</summary>
+    /// <summary>False for a planted bug: the node takes over the hints of a lost or leaving member without storing any.</summary>
     public bool StoresLostHints { get; set; } = true;
 
     public void Start()

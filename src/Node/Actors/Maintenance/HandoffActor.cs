@@ -17,6 +17,7 @@ internal sealed record StrayCopiesFound(Token First) : INoSerializationVerificat
 /// Tick               sends changed reports, measures the lag, and replays, collapses and takes over hints
 /// PeerOpened         sends that member a HintReport
 /// StrayCopiesFound   from a purge that they block: hands the copies off to the owners, then removes them
+/// ReplicaWork        a DelegatedHint from a leaving member: stores it
 /// Completed          a step has ended
 /// </code>
 /// </remarks>
@@ -64,7 +65,8 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
             AdoptPurge = (range, number) => disk.Directory.Purges.Adopt(TokenRange.Of(range), number),
         };
         var storedCopies = new StoredCopies(disk.Stores, node.Self, replicas.AskAsync, replicas.SettleStoresAsync);
-        var copies = new StrayCopies(disk.Hints, node.Self, storedCopies, repair.HintExchange, node.Time)
+        var exchange = new DelegatingExchange(repair.HintExchange, peers, disk.Hints, replicas.AskAsync, node.Time);
+        var copies = new StrayCopies(disk.Hints, node.Self, storedCopies, exchange, node.Time)
         {
             NewestRing = () => node.Ring,
             Remote = remote,
@@ -89,6 +91,9 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
         Receive<Tick>(_ => OnTick());
         Receive<PeerOpened>(opened => OnPeerOpened(opened.Replica));
         Receive<StrayCopiesFound>(found => OnStrayCopies(found.First));
+        Receive<ReplicaWork>(work => Task.Run(() => copies.AcceptAsync((DelegatedHint)work.Request)).PipeTo(
+            Sender, Self, reply => new WorkResponse(work.Number, reply),
+            error => new WorkResponse(work.Number, new ReplicaRefusal(RefusalReason.ReadOnly, error.GetBaseException().Message))));
         Receive<Completed>(OnCompleted);
     }
 

@@ -9,10 +9,10 @@ namespace AkkaKv.Node;
 /// <para>The cluster grows if any signal is above its high threshold, or will be by the time a new node has its data. Load that more nodes
 /// would not share does not count. It shrinks by one node in each zone if every signal is known and would stay below its low threshold
 /// without them. The settings keep the two thresholds far enough apart to prevent flapping.</para>
-/// <para>Invariants: no decision is made while a change is in progress. While a member's load is unknown, the cluster never shrinks, and
-/// grows only if every partition has its quorums. A threshold must be crossed continuously for <c>grow-after</c> or <c>shrink-after</c>.
-/// Every change is followed by <c>cool-down</c>. Below the minimum size, or if a replacement needs a spare, the cluster grows immediately
-/// unless a change is in progress.</para>
+/// <para>Invariants: no decision is made while a change is in progress. While a member's load is unknown, the size changes only if every
+/// partition has its quorums, and none of that member's local co-owners leaves. A threshold must be crossed continuously for
+/// <c>grow-after</c> or <c>shrink-after</c>. Every change is followed by <c>cool-down</c>. Below the minimum size, or if a replacement
+/// needs a spare, the cluster grows immediately unless a change is in progress.</para>
 /// </remarks>
 /// <param name="settings">Thresholds, limits and durations.</param>
 internal sealed class Autoscaler(AutoscaleSettings settings)
@@ -58,7 +58,7 @@ internal sealed class Autoscaler(AutoscaleSettings settings)
             RestartCooldown(now);
 
             // Moves to a new node that has died never finish. Once its spare is started, it is no longer the last node.
-            if (load.Missing is [var down] && load.LastNodes.Contains(down) && RequestSpare(load) is { } replacement) return replacement;
+            if (RequestSpare(load) is { SpareFor: { } down } replacement && load.LastNodes.Contains(down)) return replacement;
             return now - _silentSince >= ChecksBeforeFirstReport * settings.Interval.TotalMilliseconds
                 ? Stay(load, ScaleVerdict.MissingReports, $"{change}, but there is {MissingReports(load)}")
                 : Stay(load, ScaleVerdict.Changing, change);
@@ -85,7 +85,7 @@ internal sealed class Autoscaler(AutoscaleSettings settings)
         var hotShare = serving.HottestKeyShare();
         ImmutableArray<SignalForecast> signals = [.. _trackers.Select(tracker => tracker.Observe(serving, hotShare, LeadTime(load), now))];
         var excess = signals.Where(each => each.Expected > each.Signal.High).MaxBy(each => each.NodesNeeded(serving.Nodes));
-        var spare = excess is null && load.Missing.IsEmpty ? ReasonToShrink(load, signals) : null;
+        var spare = excess is null ? ReasonToShrink(load, signals) : null;
         _highSince = excess is null ? null : _highSince ?? now;
         _lowSince = spare is null ? null : _lowSince ?? now;
         return Conclude() with { Signals = signals };
@@ -93,8 +93,9 @@ internal sealed class Autoscaler(AutoscaleSettings settings)
         ScaleDecision Conclude()
         {
             if (excess is not null) return Grow(load, excess, now);
+            // A restart delays only the step itself. Otherwise a rolling restart would keep resetting shrink-after.
+            if (spare is not null && (load.Missing.IsEmpty || load.CanShrinkWithoutMissing)) return Shrink(load, spare, now);
             if (!load.Missing.IsEmpty) return Stay(load, ScaleVerdict.MissingReports, MissingReports(load));
-            if (spare is not null) return Shrink(load, spare, now);
             return BalanceZones(load, now) ?? ExplainNoChange(load, signals, hotShare);
         }
     }
@@ -103,7 +104,8 @@ internal sealed class Autoscaler(AutoscaleSettings settings)
 
     /// <summary>Adds a node if a replacement lacks one. The member that is down does not count toward the maximum.</summary>
     private ScaleDecision? RequestSpare(ClusterLoad load) =>
-        load is { Missing: [var down] } && load.Nodes <= LimitsOf(load).Most && load.Reports.Any(report => report.NeedsSpareFor == down)
+        load.Nodes <= LimitsOf(load).Most
+        && load.Missing.FirstOrDefault(name => load.Reports.Any(report => report.NeedsSpareFor == name)) is { } down
             ? new(ScaleVerdict.Grow, load.Nodes + 1, $"{down} has stayed down, and must be replaced by a new node") { SpareFor = down }
             : null;
 
@@ -164,7 +166,9 @@ internal sealed class Autoscaler(AutoscaleSettings settings)
         var (least, most) = LimitsOf(load);
         if (load.NextSmallerSize is not { } left || left < Math.Max(least, load.Replicas)) return null;
         if (load.Nodes > most) return Text($"the node count ({load.Nodes}) is above the maximum of {most}");
-        return !signals.IsEmpty && signals.All(each => each.AfterShrinking(load.Nodes, left) is { } value && value <= each.Signal.Low)
+        var serving = load.Reports.Length;
+        var remaining = left - load.Missing.Length;
+        return !signals.IsEmpty && signals.All(each => each.AfterShrinking(serving, remaining) is { } value && value <= each.Signal.Low)
             ? Text($"the load is low enough for {left} nodes")
             : null;
     }

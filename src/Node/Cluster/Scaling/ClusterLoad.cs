@@ -26,8 +26,11 @@ internal sealed record ClusterLoad(
     /// <inheritdoc cref="RingDocument.NodeLimits"/>
     public NodeLimits? Limits { get; init; }
 
-    /// <summary>True if every partition is known to meet W and R without the missing members.</summary>
+    /// <summary>True if every partition is known to meet W and R without the missing members, except in silent data centers.</summary>
     public bool HasQuorums { get; init; }
+
+    /// <summary>True if the next nodes can leave although members are missing (<see cref="FleetSurvey.CanRemove"/>).</summary>
+    public bool CanShrinkWithoutMissing { get; init; }
 
     /// <summary>The node count with one node fewer in each of the largest groups; null if a group would have none left.</summary>
     public int? NextSmallerSize

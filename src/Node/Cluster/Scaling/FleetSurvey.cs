@@ -51,6 +51,29 @@ internal sealed record FleetSurvey(
         return null;
     }
 
+    /// <summary>
+    /// True if the named members and their local co-owners have reported, and a majority of the remaining members has too. Without that
+    /// majority, the cluster could neither grow again nor replace a member.
+    /// </summary>
+    public bool CanRemove(ImmutableArray<string> names)
+    {
+        var present = Enumerable.Range(0, Ring.Members.Length).Where(index => Ring.Members[index].IsPresent).ToList();
+        var leaving = present.FindAll(index => names.Contains(Ring.Members[index].Name));
+        var remaining = present.Except(leaving).ToList();
+        return 2 * remaining.Count(IsSilent) < remaining.Count && !leaving.Concat(leaving.SelectMany(LocalCoOwnersOf)).Any(IsSilent);
+    }
+
+    /// <summary>A member without a report that would send or receive data after a change; null if there is none.</summary>
+    public RingMember? FindSilentParticipant(RingDocument changed) => new RingPlan(Ring, changed).Streams
+        .SelectMany(stream => new[] { stream.Source, stream.Target })
+        .FirstOrDefault(member => !Reports.ContainsKey(member.ReplicaId));
+
+    private bool IsSilent(int index) => !Reports.ContainsKey(Ring.Members[index].ReplicaId);
+
+    private IEnumerable<int> LocalCoOwnersOf(int index) => Ring.Partitions
+        .Where(partition => partition.Readers.Contains(index))
+        .SelectMany(partition => RingCopies.In(Ring, partition.Readers, Ring.Members[index].DataCenter));
+
     private long? AvailableBytesOf(ReplicaId node) => Reports.TryGetValue(node, out var report)
         ? report.AvailableBytes
         : Waiting.FirstOrDefault(waiting => waiting.Card.Replica == node.Value)?.AvailableBytes;
@@ -64,23 +87,33 @@ internal sealed record FleetSurvey(
         return Ring.Partitions.Any(partition => partition.Phase != MovePhase.None) ? "partitions are moving" : null;
     }
 
-    /// <summary>Moves from a silent member cause no load, and last until it returns or is replaced. Growth does not wait.</summary>
+    /// <summary>Moves from or to a silent member cause no load, and last until it returns or is replaced. Growth does not wait.</summary>
     private bool AreAllMovesBlocked()
     {
-        if (Ring.Members.Any(member => member.State is RingMemberState.Leaving or RingMemberState.Lost)) return false;
+        if (Ring.Members.Any(member => member.State == RingMemberState.Leaving)) return false;
         var moving = Ring.Partitions.Where(partition => partition.Phase != MovePhase.None).ToList();
-        return moving.Count > 0 && moving.TrueForAll(HasSilentSource);
+        return moving.Count > 0 && moving.TrueForAll(partition => HasSilentSource(partition) || HasSilentReceiver(partition));
     }
 
     private bool HasSilentSource(Partition partition) => RingMoves.CurrentPullersOf(Ring, partition)
         .SelectMany(receiver => RingMoves.SourcesOf(Ring, partition, receiver))
-        .Any(source => !Reports.ContainsKey(Ring.Members[source].ReplicaId));
+        .Any(IsSilent);
+
+    /// <summary>A node that has just joined may only be late with its first report.</summary>
+    private bool HasSilentReceiver(Partition partition) => RingMoves.CurrentPullersOf(Ring, partition)
+        .Any(receiver => IsSilent(receiver) && Ring.Members[receiver].State == RingMemberState.Member);
 
     private bool HasQuorumsWithoutSilentMembers()
     {
-        var members = Ring.Members.Select(member =>
-            member.IsPresent && !Reports.ContainsKey(member.ReplicaId) ? member with { State = RingMemberState.Lost } : member);
-        return RingMoves.FailuresSurvived(Ring with { Members = [.. members] }) >= 0;
+        // A data center that is down as a whole does not affect the quorums of the others.
+        var reporting = Ring.Members.Where(member => Reports.ContainsKey(member.ReplicaId)).Select(DataCenterOf).ToHashSet();
+        var members = Ring.Members.Select(member => IsMissed(member) ? member with { State = RingMemberState.Lost } : member);
+        return reporting.Count > 0 && RingMoves.FailuresSurvived(Ring with { Members = [.. members] }) >= 0;
+
+        string DataCenterOf(RingMember member) => Ring.DataCenters.IsEmpty ? "" : member.DataCenter;
+
+        bool IsMissed(RingMember member) =>
+            member.IsPresent && !Reports.ContainsKey(member.ReplicaId) && reporting.Contains(DataCenterOf(member));
     }
 }
 

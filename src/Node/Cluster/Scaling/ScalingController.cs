@@ -42,6 +42,8 @@ internal sealed class ScalingController(AutoscaleSettings settings)
     {
         var fleet = new Fleet(survey.Ring, survey.Groups);
         var load = survey.Load() with { GroupSizes = fleet.Sizes, LastNodes = fleet.LastNodes };
+        if (!load.Missing.IsEmpty && fleet.NextToLeave() is { IsEmpty: false } leaving)
+            load = load with { CanShrinkWithoutMissing = survey.CanRemove(leaving) };
         if (settings.Mode == AutoscaleMode.DryRun) return new ScalingOutcome(_autoscaler.Decide(load, now));
 
         _absences.Update(fleet.Outside.Select(node => node.Name), now);
@@ -120,6 +122,12 @@ internal sealed class ScalingController(AutoscaleSettings settings)
         var names = fleet.NextToLeave();
         if (TryApply(survey.Ring, names.Select(name => new LeaveEdit(name)), out var error) is not { } after)
             return Blocked(ScalingProblem.FailingStep($"the cluster cannot shrink ({error})"));
+        if (survey.FindSilentParticipant(after) is { } silent)
+        {
+            var reason = $"no node is removed, because partitions would move to or from {silent.Name}, which has not reported its load";
+            return new ScalingOutcome(decision with { Verdict = ScaleVerdict.MissingReports, Nodes = load.Nodes, Reason = reason });
+        }
+
         return survey.FindShortage(after) is { } shortage
             ? Blocked(ScalingProblem.NoSpace(shortage))
             : new ScalingOutcome(decision, ScalingStep.Leave(survey.Ring, after, names, decision.Reason));

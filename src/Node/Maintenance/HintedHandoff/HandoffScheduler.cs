@@ -19,8 +19,12 @@ internal sealed class HandoffScheduler(HandoffEnvironment environment, HintIndex
     private bool _isTakingOver;
     private bool _isHandingOffCopies;
 
-    /// <summary>False for a member that is unreachable. The hints for a node that has left the ring go to the current owners.</summary>
-    public bool CanReplayTo(Ring ring, ReplicaId target) => ring.MemberOf(target) is null || environment.IsReachable(target);
+    /// <summary>
+    /// False for a member that is unreachable, unless this node is about to leave. The hints for a node that has left the ring go to the
+    /// current owners.
+    /// </summary>
+    public bool CanReplayTo(Ring ring, ReplicaId target) =>
+        ring.MemberOf(target) is null || environment.IsReachable(target) || Departure.IsUnderway(ring, environment.Self);
 
     /// <summary>Reports to each member whose partitions with hints have changed since its last report.</summary>
     public List<HintStep> StartReports(Ring ring) =>
@@ -109,12 +113,13 @@ internal sealed class HandoffScheduler(HandoffEnvironment environment, HintIndex
             return null;
         }
 
-        if (waitsForNeighbors || _replaying.Contains(target)) return null;
+        var isDelegated = Departure.MustDelegate(ring, environment.Self, target, hints, environment.IsReachable);
+        if ((waitsForNeighbors && !isDelegated) || _replaying.Contains(target)) return null;
         var window = WindowOf(ring, target);
         if (now < window.NextAt) return null;
         _replaying.Add(target);
         var includesRanges = !_rangesNotBefore.TryGetValue(target, out var notBefore) || now >= notBefore;
-        return new ReplayStep(ring, target, window, includesRanges);
+        return new ReplayStep(ring, target, window, includesRanges) { IsDelegated = isDelegated };
     }
 
     private HandoffWindow WindowOf(Ring ring, ReplicaId target)

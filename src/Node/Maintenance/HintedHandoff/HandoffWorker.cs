@@ -32,6 +32,7 @@ internal sealed class HandoffWorker(
 
     private async Task<HintResult> ReplayAsync(ReplayStep step, CancellationToken cancellation)
     {
+        if (step.IsDelegated) await copies.CollapseAllAsync(step.Ring, step.Target).ConfigureAwait(false);
         var replayed = await handoff.RunAsync(step.Target, self, step.Ring, shape, step.Window, cancellation).ConfigureAwait(false);
         var failure = replayed.Failure;
         if (failure is null && step.IncludesRanges && step.Window.SkipsValues)

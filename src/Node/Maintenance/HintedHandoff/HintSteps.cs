@@ -11,7 +11,11 @@ internal abstract record HintStep;
 internal sealed record ReportStep(ReplicaId Member, HintReport Report) : HintStep;
 
 /// <summary>Replays a target's individual hints, and then its range hints if <paramref name="IncludesRanges"/> is set.</summary>
-internal sealed record ReplayStep(Ring Ring, ReplicaId Target, HandoffWindow Window, bool IncludesRanges) : HintStep;
+internal sealed record ReplayStep(Ring Ring, ReplicaId Target, HandoffWindow Window, bool IncludesRanges) : HintStep
+{
+    /// <summary>True to collapse the individual hints first, because only ranges can be delegated (<see cref="Departure"/>).</summary>
+    public bool IsDelegated { get; init; }
+}
 
 /// <summary>Collapses the largest group of hints into a range hint.</summary>
 internal sealed record CollapseStep(Ring Ring) : HintStep;

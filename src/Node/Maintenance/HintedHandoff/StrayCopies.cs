@@ -87,6 +87,25 @@ internal sealed class StrayCopies(HintIndex hints, ReplicaId self, ICopySide sid
         return await TryStoreRangeAsync(target, range).ConfigureAwait(false);
     }
 
+    /// <summary>Collapses a target's individual hints into one range per partition.</summary>
+    public async Task CollapseAllAsync(Ring ring, ReplicaId target)
+    {
+        var oldestAt = hints.PendingSince(target) ?? time.GetUtcNow().ToUnixTimeMilliseconds();
+        foreach (var tokens in hints.PartitionsOf(target, ring.Document.Partitions.Length).Select(ring.RangeOf))
+            await TryStoreRangeAsync(target, new HintedRange(tokens.First, tokens.Last, oldestAt)).ConfigureAwait(false);
+    }
+
+    /// <summary>Stores the hint of a leaving member. Returns <see cref="ReplicaStored"/> once it is durable, or a rejection.</summary>
+    public async Task<ReplicaReply> AcceptAsync(DelegatedHint hint)
+    {
+        var tokens = new TokenRange(new Token(hint.FirstToken), new Token(hint.LastToken));
+        if (NewestRing() is not { } ring || !IsOwnPartition(ring, tokens) || hint.Target == self)
+            return new ReplicaRefusal(RefusalReason.StaleRing, "the hint's range is not one of this node's partitions");
+        var isStored = await TryStoreRangeAsync(hint.Target, new HintedRange(tokens.First, tokens.Last, hint.OldestAt))
+            .ConfigureAwait(false);
+        return isStored ? new ReplicaStored() : new ReplicaRefusal(RefusalReason.Overloaded, "the range is being stored or replayed");
+    }
+
     /// <summary>Stores a hint range in place of a target's individual hints in it.</summary>
     /// <returns>False if an overlapping range is being stored or replayed.</returns>
     public async Task<bool> TryStoreRangeAsync(ReplicaId target, HintedRange range)
@@ -125,6 +144,9 @@ internal sealed class StrayCopies(HintIndex hints, ReplicaId self, ICopySide sid
         RowDelivery.IsContentError(refusal) || RowDelivery.IsSpaceError(refusal);
 
     private bool IsWriter(Ring ring, int partition) => ring.WriteOwnerIdsOf(partition).Contains(self);
+
+    private bool IsOwnPartition(Ring ring, TokenRange tokens) =>
+        ring.PartitionOf(tokens.First) is var partition && ring.RangeOf(partition) == tokens && IsWriter(ring, partition);
 
     private async Task<ReplicaRefusal?> SettleNextAsync(
         Ring ring, ReplicaId target, ConcurrentQueue<HintedRange> ranges, CancellationToken cancellation)
@@ -214,14 +236,17 @@ internal sealed class StrayCopies(HintIndex hints, ReplicaId self, ICopySide sid
         if (HintRecipients.HaveChanged(ring, partition, NewestRing()))
             return new ReplicaRefusal(RefusalReason.StaleRing, "the partition's owners have changed");
         given();
-        return IsWriter(ring, partition) ? null : await RemoveAsync(ring.RangeOf(partition), before, cancellation).ConfigureAwait(false);
+        // A departing node may hold the whole partition, which its RangeHandoff drops at once.
+        var isDroppedWhole = Departure.IsUnderway(ring, self) && ring.PartitionAt(partition).Phase == MovePhase.None;
+        if (IsWriter(ring, partition) || isDroppedWhole) return null;
+        return await RemoveAsync(ring.RangeOf(partition), before, cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>An owner compares Merkle trees if it can, because the recipient already has most of its records.</summary>
+    /// <summary>An owner or a leaving node compares Merkle trees if it can, because the recipient has most of its records.</summary>
     private async Task<ExchangeReport> SendMissingAsync(Ring ring, int partition, ReplicaId recipient, CancellationToken cancellation)
     {
         var partitions = ring.Document.Partitions.Length;
-        if (IsWriter(ring, partition))
+        if (IsWriter(ring, partition) || Departure.IsUnderway(ring, self))
         {
             var report = await exchange.CompareAsync(partition, partitions, recipient, ExchangeMode.Push, cancellation)
                 .ConfigureAwait(false);

@@ -12,6 +12,9 @@ internal interface ILanePort
     /// <summary>An exchange or purge request.</summary>
     void ToRepair(ReplicaWork work);
 
+    /// <summary>A <see cref="DelegatedHint"/>.</summary>
+    void ToHandoff(ulong number, DelegatedHint hint);
+
     /// <summary>A relayed write for this node. Its response goes to the origin, which need not be the peer.</summary>
     void ToReplica(ReplicaId origin, ReplicaWork work);
 
@@ -234,6 +237,9 @@ internal sealed class LaneProtocol
             case HintReport report:
                 _port.Reported(report);
                 Enqueue(number, new ReplicaStored(), long.MaxValue);
+                break;
+            case DelegatedHint hint:
+                _port.ToHandoff(number, hint);
                 break;
             case BacklogQuery query:
                 Enqueue(number, _port.ReportBacklog(query), long.MaxValue);

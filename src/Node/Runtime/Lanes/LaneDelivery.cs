@@ -38,6 +38,9 @@ internal sealed class LaneDelivery(
     public void ToRepair(ReplicaWork work) => receivers.Repair.Tell(work, lane);
 
     /// <inheritdoc/>
+    public void ToHandoff(ulong number, DelegatedHint hint) => receivers.Handoff.Tell(new ReplicaWork(number, hint, long.MaxValue), lane);
+
+    /// <inheritdoc/>
     public void ToReplica(ReplicaId origin, ReplicaWork work)
     {
         // The lane to a new member may not exist yet. The origin then resends the write, or stores a hint.

@@ -146,7 +146,7 @@ public sealed class AutoscalerTests
         var decision = Decide(load);
 
         Assert.Equal((ScaleVerdict.Grow, 7), (decision.Verdict, decision.Nodes));
-        Assert.Equal(ScaleVerdict.MissingReports, Decide(load with { Missing = ["n5", "n6"] }).Verdict);
+        Assert.Equal("n6", Decide(load with { Missing = ["n5", "n6"] }).SpareFor);
     }
 
     [Fact]

@@ -112,6 +112,8 @@ public sealed class LaneProtocolTests : ILanePort
 
     void ILanePort.ToRepair(ReplicaWork work) => Assert.Fail("Nobody has asked that.");
 
+    void ILanePort.ToHandoff(ulong number, DelegatedHint hint) => Assert.Fail("No test delegates hints.");
+
     void ILanePort.ToRedis(ulong number, RedisRequest request) => Assert.Fail("No test publishes.");
 
     void ILanePort.ToCoordinator(Token token, CoordinatorWork work) => Assert.Fail("Nobody has asked that.");

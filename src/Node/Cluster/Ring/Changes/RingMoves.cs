@@ -26,8 +26,9 @@ internal interface IMoveProgress
 /// write.</item>
 /// <item><em>moved</em> to <em>done</em>: in every data center, fewer than R old owners have yet to persist <em>moved</em>, so no read
 /// quorum can form under the older ring. Owners that appear down still count, because an isolated node may keep serving such reads. Lost
-/// members count as having persisted it. With strong keys, a majority of all old owners must also have persisted it, and lost members do
-/// not count (<see cref="StrongOwners"/>). A <see cref="LocalRebuild"/> also needs its second pull.</item>
+/// members count as having persisted it. A data center whose owners stay the same is exempt, provided that no cluster-wide quorum can form
+/// under the older ring. With strong keys, half of all old owners must also have persisted it, and lost members do not count
+/// (<see cref="StrongOwners"/>). A <see cref="LocalRebuild"/> also needs its second pull.</item>
 /// <item>A leaving member is removed once it owns nothing and has handed off all other records that it holds.</item>
 /// <item>Keys become strong (<see cref="RuleChange"/>).</item>
 /// <item>Partitions merge once nothing is moving and they have the same owners (<see cref="PartitionCut"/>).</item>
@@ -170,13 +171,18 @@ internal static class RingMoves
     private static bool IsCutOff(RingDocument ring, Partition partition, IMoveProgress progress)
     {
         if (StrongOwners.Have(ring) && !StrongOwners.AreCutOff(ring, partition, progress)) return false;
+        var isMajorityBehind = 2 * partition.Owners.Count(IsBehind) > partition.Owners.Length;
         return RingCopies.Wanted(ring).All(desired =>
         {
-            var old = RingCopies.In(ring, partition.Owners, desired.Name).ToList();
-            var behind = old.Count(
-                index => ring.Members[index].IsPresent && progress.PersistedBy(ring.Members[index].ReplicaId) < partition.ChangedInEpoch);
-            return behind == 0 || behind < Math.Min(ring.ReadQuorum, RingCopies.QuorumsOf(ring).Of(ring.ReadQuorum, old.Count));
+            var old = RingCopies.In(ring, partition.Owners, desired.Name).ToHashSet();
+            var behind = old.Count(IsBehind);
+            if (behind == 0 || behind < Math.Min(ring.ReadQuorum, RingCopies.QuorumsOf(ring).Of(ring.ReadQuorum, old.Count))) return true;
+            // A local read asks the same owners under either ring.
+            return !ring.DataCenters.IsEmpty && !isMajorityBehind && old.SetEquals(RingCopies.In(ring, partition.Next, desired.Name));
         });
+
+        bool IsBehind(int index) =>
+            ring.Members[index].IsPresent && progress.PersistedBy(ring.Members[index].ReplicaId) < partition.ChangedInEpoch;
     }
 
     private static ImmutableArray<RingMember> Settled(RingDocument ring, ImmutableArray<Partition> partitions, IMoveProgress progress)

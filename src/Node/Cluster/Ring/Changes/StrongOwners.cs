@@ -24,13 +24,15 @@ internal static class StrongOwners
     public static bool MustGather(Partition partition) => partition.Owners.Length - partition.Next.Length > 1;
 
     /// <summary>
-    /// True if a majority of a partition's old owners has persisted its latest change, so they can no longer reach consensus under an older
-    /// ring. A lost owner does not count, because its disk may come back.
+    /// True if at least half of a partition's old owners have persisted its latest change, so the others cannot reach consensus under an
+    /// older ring. A lost owner does not count, because its disk may come back.
     /// </summary>
-    public static bool AreCutOff(RingDocument ring, Partition partition, IMoveProgress progress) =>
-        partition.Owners.Count(
-            index => ring.Members[index].IsPresent && progress.PersistedBy(ring.Members[index].ReplicaId) >= partition.ChangedInEpoch)
-            >= (partition.Owners.Length / 2) + 1;
+    public static bool AreCutOff(RingDocument ring, Partition partition, IMoveProgress progress)
+    {
+        var persisted = partition.Owners.Count(
+            index => ring.Members[index].IsPresent && progress.PersistedBy(ring.Members[index].ReplicaId) >= partition.ChangedInEpoch);
+        return 2 * persisted >= partition.Owners.Length && !NeedsRecovery(ring, partition);
+    }
 
     /// <summary>
     /// Marks partitions as changed without changing their owners, which aborts all consensus rounds in flight. This is needed when an owner
