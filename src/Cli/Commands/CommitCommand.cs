@@ -36,25 +36,28 @@ internal static class CommitCommand
                 terminal.WriteLine(string.Create(CultureInfo.InvariantCulture, $"ring epoch: {commit.RingEpoch}\nmoves: {commit.Moves}"));
 
             var pending = commit.PendingRules;
-            // Rules do not advance while partitions move, which can take hours.
+            string? reason = null;
+            // Rules advance only between the steps of moves, which can take hours.
             if (pending.Count > 0 && commit.Moves == 0 && !parsed.GetValue(noWait))
             {
                 if (!isJson) terminal.Error.WriteLine("Waiting for rules to take effect...");
-                pending = await WaitForRulesAsync(connection, commit, client.TimeoutOf(parsed), terminal.Time, cancellationToken);
+                var timeout = client.TimeoutOf(parsed);
+                (pending, reason) = await WaitForRulesAsync(connection, commit, timeout, terminal.Time, cancellationToken);
             }
 
             if (isJson) WriteJson(response, pending, terminal);
-            else ReportRules(commit, pending, new CommandText(terminal.Program, parsed), terminal);
+            else ReportRules(commit, pending, reason, new CommandText(terminal.Program, parsed), terminal);
             return (int)(pending.Count > 0 && parsed.GetValue(strict) ? ExitCode.Failed : ExitCode.Success);
         });
         return command;
     }
 
-    /// <summary>Returns the prefixes that are still pending when the wait ends.</summary>
-    private static async Task<IReadOnlyList<string>> WaitForRulesAsync(
+    /// <summary>Returns the prefixes that are still pending when the wait ends, and why.</summary>
+    private static async Task<(IReadOnlyList<string> Pending, string? Reason)> WaitForRulesAsync(
         KvClient connection, CommitResponse commit, TimeSpan timeout, TimeProvider time, CancellationToken cancellationToken)
     {
         var (started, pending) = (time.GetTimestamp(), commit.PendingRules);
+        string? reason = null;
         using var timer = new PeriodicTimer(PollInterval, time);
         try
         {
@@ -63,7 +66,10 @@ internal static class CommitCommand
                 var response = await connection.TryEachServerAsync(KvRequest.Admin("rules"), timeout, cancellationToken);
                 // Behind a load balancer, the response may come from a node that has not seen the commit yet.
                 if (response.IsSuccess && AdminQuery.Read<RulesResponse>(response) is var ring && ring.RingEpoch >= commit.RingEpoch)
+                {
                     pending = [.. pending.Intersect(ring.PendingRules)];
+                    reason = ring.PendingReason;
+                }
             }
         }
         catch (CliException)
@@ -71,7 +77,7 @@ internal static class CommitCommand
             // Losing the connection does not undo the commit. The caller reports the rules as pending.
         }
 
-        return pending;
+        return (pending, reason);
     }
 
     private static void WriteJson(KvResponse response, IReadOnlyList<string> pending, Terminal terminal)
@@ -81,12 +87,13 @@ internal static class CommitCommand
         terminal.WriteJsonLine(json => result.WriteTo(json));
     }
 
-    private static void ReportRules(CommitResponse commit, IReadOnlyList<string> pending, CommandText commands, Terminal terminal)
+    private static void ReportRules(
+        CommitResponse commit, IReadOnlyList<string> pending, string? reason, CommandText commands, Terminal terminal)
     {
         foreach (var prefix in commit.PendingRules.Except(pending)) terminal.WriteLine($"The rule for '{prefix}' is in effect.");
         if (pending.Count == 0) return;
         terminal.Warn(
             string.Join('\n', pending.Select(prefix => $"The rule for '{prefix}' is committed but still pending.")),
-            commands.Complete("It takes effect once all nodes are up and in sync. Run `akkakv cluster rules` to check."));
+            reason ?? commands.Complete("It takes effect once all nodes are up and in sync. Run `akkakv cluster rules` to check."));
     }
 }

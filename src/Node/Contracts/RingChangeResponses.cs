@@ -105,6 +105,9 @@ internal sealed record RulesResponse
 
     [Description("Prefixes whose rule is committed but not yet in effect.")]
     public IReadOnlyList<string> PendingRules { get; set; } = [];
+
+    [Description("What the pending rules are waiting for. Absent if they only need time.")]
+    public string? PendingReason { get; set; }
 }
 
 [Description("The conflict policy of a key prefix. The empty prefix is the default.")]

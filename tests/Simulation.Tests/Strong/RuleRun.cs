@@ -28,6 +28,9 @@ internal sealed class RuleRun
 
     /// <summary>The epochs of the rings that made the key ordinary, each of which ends a period as a strong key.</summary>
     private readonly List<long> _ordinaryEpochs = [];
+
+    /// <summary>True if a move begins with the rule change, and stays pending until the key is strong.</summary>
+    private readonly bool _hasSlowMoves;
     private FaultSchedule _faults = null!;
     private int _requestsLeft = RequestsPerPhase;
     private int _lastValue;
@@ -56,6 +59,7 @@ internal sealed class RuleRun
             return false;
         };
         Simulation.Moves.IsCompared = IsCompared;
+        _hasSlowMoves = spares > 0 && bug == RuleBug.None && seed % 3 == 0;
     }
 
     public Simulation Simulation { get; }
@@ -96,7 +100,11 @@ internal sealed class RuleRun
         var edits = _editEvery;
         for (var cycle = 0; cycle < 2; cycle++)
         {
+            Simulation.Moves.IgnoresPulls = _hasSlowMoves;
+            if (_hasSlowMoves) Simulation.Moves.Edit();
             MakeStrong();
+            Simulation.Moves.IgnoresPulls = false;
+            if (Simulation.Ring.IsMoving) Cover("became strong during a move");
             _history.BecameStrong(Simulation.Events.Now);
             (_editEvery, _requestsLeft) = (edits, RequestsPerPhase);
             Wait(50, 500);
@@ -146,6 +154,9 @@ internal sealed class RuleRun
         var drawn = Simulation.Faults;
         Simulation.Faults = Faults.None;
         _faults.End();
+        // Stray copies of a pending partition are handed off only after its move.
+        Wait(1_000, 1_000, () => IsStrong);
+        Simulation.Moves.IgnoresPulls = false;
         Simulation.RunUntil(() => IsStrong, "the key became strong");
         Simulation.Faults = drawn;
         _faults = Faulty();
@@ -293,5 +304,5 @@ internal sealed class RuleRun
     }
 
     private bool IsCompared(SimNode node) =>
-        !node.Ring.Conflicts.HasBecoming || (node.Replica.Hints.Count == 0 && RepairsOf(node).IsComparedSince(node.Replica.TakenEpoch));
+        !node.Ring.Conflicts.HasBecoming || RepairsOf(node).IsComparedSince(node.Replica.TakenEpoch);
 }

@@ -16,7 +16,7 @@ public sealed class RuleTests(ITestOutputHelper output)
     public void Nothing_should_be_lost_when_keys_become_strong_or_ordinary() => Seeds.Run(
         output, "rule", DefaultSeeds, (seed, trace) => RuleRun.Run(seed, trace: trace),
         "Found", "Written", "RequestTimeout", "given up", "given", "partition pulled", "asked by an older ring", "answered strongly",
-        "retried");
+        "retried", "became strong during a move");
 
     [Fact]
     [Soak("strong-seeds")]

@@ -36,6 +36,9 @@ internal sealed class SimMoves
     /// <summary>The probability that a change replaces as many members as allowed.</summary>
     public double ReplaceChance { get; set; }
 
+    /// <summary>True to keep partitions pending although their data has arrived.</summary>
+    public bool IgnoresPulls { get; set; }
+
     /// <summary>Nodes that are not sent new rings. They learn of them only from rejected requests and from incoming requests.</summary>
     public IReadOnlyCollection<SimNode> Uninformed { get; set; } = [];
 
@@ -76,7 +79,8 @@ internal sealed class SimMoves
         foreach (var node in _simulation.Nodes.Where(node => node.IsUp && Chance.Of(0.8)))
         {
             node.LookAfterHints();
-            _reports.Take(node.Mover.Report(IsCompared(node)), now: 0);
+            var report = node.Mover.Report(IsCompared(node));
+            _reports.Take(IgnoresPulls ? report with { Pulled = [] } : report, now: 0);
         }
 
         if (_reports.Next(Document) is { } next) Decide(next);

@@ -60,7 +60,7 @@ internal static class ChangeEndpoints
                 new("lost", "Comma-separated names of the lost members. Writes stored only on them are lost."),
                 new("restored", "The whole cluster was restored from a backup. Cannot be combined with lost.", ApiType.Boolean),
             ]),
-        new("GET /cluster/rules", RouteRule.Viewer, (http, node) => RulesAsync(http, node.RequireActiveRing()),
+        new("GET /cluster/rules", RouteRule.Viewer, (http, node) => RulesAsync(http, node, node.RequireActiveRing()),
             () => ApiOperation.Returning<RulesResponse>("rules", "List the consistency rules")),
         new("GET /cluster/moves", RouteRule.Viewer, (http, node) => MovesAsync(http, node, _ => { }),
             () => ApiOperation.Returning<MovesResponse>("moves", "Get the progress of partition moves")),
@@ -215,7 +215,7 @@ internal static class ChangeEndpoints
         : "nearly done: this node still has data to hand off or delete";
 
     /// <summary>Lists the conflict policy of each key prefix. The empty prefix is the default and is always listed.</summary>
-    private static Task RulesAsync(HttpContext http, Ring ring)
+    private static Task RulesAsync(HttpContext http, NodeParts node, Ring ring)
     {
         var rules = ring.Document.ConflictRules;
         if (!rules.Any(rule => rule.Prefix.IsEmpty)) rules = rules.Add(new ConflictRule([], ring.Conflicts.Of([])));
@@ -225,6 +225,7 @@ internal static class ChangeEndpoints
             RingEpoch = ring.Epoch,
             Rules = [.. sorted.Select(Describe)],
             PendingRules = PendingRules(ring.Document),
+            PendingReason = RuleChange.WhyPending(ring.Document, node.Peers.IsReachable),
         });
     }
 

@@ -10,6 +10,9 @@ internal sealed class MoveReports : IMoveProgress
 
     private readonly Dictionary<ulong, (MoveReport Report, HashSet<(int Partition, long Epoch)> Pulled, long At)> _reports = [];
 
+    /// <summary>The latest epoch in which each member has reported that it holds only its own records.</summary>
+    private readonly Dictionary<ulong, long> _cleanEpochs = [];
+
     /// <summary>A ring for which no step is possible. It is not evaluated again until a new report arrives.</summary>
     private RingDocument? _idleRing;
 
@@ -34,7 +37,11 @@ internal sealed class MoveReports : IMoveProgress
     public void Use(RingDocument ring)
     {
         var present = ring.Members.Where(member => member.IsPresent).Select(member => member.ReplicaId.Value).ToHashSet();
-        foreach (var gone in _reports.Keys.Where(replica => !present.Contains(replica)).ToList()) _reports.Remove(gone);
+        foreach (var gone in _reports.Keys.Where(replica => !present.Contains(replica)).ToList())
+        {
+            _reports.Remove(gone);
+            _cleanEpochs.Remove(gone);
+        }
     }
 
     /// <summary>Records a report. Members report only completed work, which is never undone, so a late report is harmless.</summary>
@@ -48,6 +55,7 @@ internal sealed class MoveReports : IMoveProgress
         }
 
         _idleRing = null;
+        if (report.HoldsOnlyItsOwn) _cleanEpochs[report.Replica] = report.PersistedEpoch;
         var pulled = new HashSet<(int, long)>();
         for (var at = 0; at + EntryBytes <= report.Pulled.Length; at += EntryBytes)
         {
@@ -78,4 +86,7 @@ internal sealed class MoveReports : IMoveProgress
     /// <inheritdoc/>
     public bool HoldsOnlyItsOwn(ReplicaId member, long epoch) =>
         _reports.TryGetValue(member.Value, out var known) && known.Report.HoldsOnlyItsOwn && known.Report.PersistedEpoch >= epoch;
+
+    /// <inheritdoc/>
+    public bool HasHeldOnlyItsOwn(ReplicaId member, long epoch) => _cleanEpochs.GetValueOrDefault(member.Value) >= epoch;
 }

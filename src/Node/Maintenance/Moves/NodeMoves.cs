@@ -35,6 +35,7 @@ internal sealed record ReceiveProgress
 /// <summary>Tracks this node's progress on partition moves. Written by <c>TransferActor</c>; safe to read from any thread.</summary>
 internal sealed class NodeMoves(TransferLog log)
 {
+    private readonly HintDrain _earlierHints = new();
     private volatile Snapshot _latest = new(default, new ReceiveProgress(), [], 0);
     private volatile bool _isPaused;
 
@@ -85,13 +86,16 @@ internal sealed class NodeMoves(TransferLog log)
     }
 
     /// <summary>
-    /// The report from which the next ring is planned. A node must also have replayed its hints before it leaves or keys become strong,
-    /// and for the latter must have compared its partitions under the ring (<see cref="RuleChange"/>).
+    /// The report from which the next ring is planned. A node must have replayed all its hints before it leaves. Before keys become
+    /// strong, it must have replayed those from earlier rings, and compared its partitions under this one (<see cref="RuleChange"/>).
     /// </summary>
     public MoveReport Report(ReplicaId self, long appliedEpoch, Ring? ring, HintIndex hints, Func<long, bool> isComparedSince)
     {
         var report = Report(self, appliedEpoch);
-        var isDone = hints.Targets.Count == 0 && (ring is not { Conflicts.HasBecoming: true } || isComparedSince(appliedEpoch));
+        var isBecomingStrong = ring is { Conflicts.HasBecoming: true };
+        var isLeaving = ring?.StateOf(self) == RingMemberState.Leaving;
+        var areHintsReplayed = isBecomingStrong && !isLeaving ? _earlierHints.IsComplete(appliedEpoch, hints) : hints.Targets.Count == 0;
+        var isDone = areHintsReplayed && (!isBecomingStrong || isComparedSince(appliedEpoch));
         return isDone ? report : report with { HoldsOnlyItsOwn = false };
     }
 }

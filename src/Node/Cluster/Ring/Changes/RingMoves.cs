@@ -14,6 +14,9 @@ internal interface IMoveProgress
 
     /// <summary>True if a member has persisted the given epoch or a later one, and holds only records that it owns in that ring.</summary>
     bool HoldsOnlyItsOwn(ReplicaId member, long epoch);
+
+    /// <summary>True if <see cref="HoldsOnlyItsOwn"/> has been true at some time.</summary>
+    bool HasHeldOnlyItsOwn(ReplicaId member, long epoch) => HoldsOnlyItsOwn(member, epoch);
 }
 
 /// <summary>Decides the next steps of a ring's partition moves, and the source of each transfer. Pure.</summary>

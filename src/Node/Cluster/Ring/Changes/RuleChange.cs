@@ -14,6 +14,9 @@ namespace AkkaKv.Node;
 /// ends when they have finished.</item>
 /// <item><see cref="ConflictPolicy.Strong"/>.</item>
 /// </list>
+/// <para>Both steps need every member, though not all at once. A member that seems down may only be cut off, and can then acknowledge
+/// writes with W=1 for any key, as its own fallback node. The steps do not wait for moves. They restart the transfers instead, so that the
+/// new owners get what the comparisons have spread.</para>
 /// <para>Strong keys become ordinary in one step, because their replicas are ordered by ballot (<see cref="RegisterCodec"/>). But an
 /// ordinary key ignores intents, so in a ring with transactions, the new rules are first deferred (<see cref="DeferredRules"/>). Once all
 /// members reject new transactions on those keys, the running ones are finished (<see cref="DecisionSweeper"/>).</para>
@@ -64,8 +67,8 @@ internal static class RuleChange
     public static RingDocument? Next(RingDocument ring, IMoveProgress progress)
     {
         var members = ring.Members.Where(member => member.IsPresent).Select(member => member.ReplicaId).ToList();
-        if (ring.Partitions.Any(partition => partition.Phase != MovePhase.None)) return null;
-        var isCompared = members.TrueForAll(member => progress.HoldsOnlyItsOwn(member, ring.Epoch));
+        if (IsBlockedByMoves(ring)) return null;
+        var isCompared = members.TrueForAll(member => progress.HasHeldOnlyItsOwn(member, ring.Epoch));
         var isKnown = members.TrueForAll(member => progress.PersistedBy(member) >= ring.Epoch);
         if (ring.DeferredRules is { } deferred)
         {
@@ -82,7 +85,21 @@ internal static class RuleChange
                 _ => rule,
             }),
         ];
-        return rules.SequenceEqual(ring.ConflictRules) ? null : Fenced(ring with { Epoch = ring.Epoch + 1, ConflictRules = rules });
+        return rules.SequenceEqual(ring.ConflictRules) ? null : AllChanged(ring with { Epoch = ring.Epoch + 1, ConflictRules = rules });
+    }
+
+    /// <summary>What the pending rules are waiting for; null if there are none, or if they only need time.</summary>
+    public static string? WhyPending(RingDocument ring, Func<ReplicaId, bool> isReachable)
+    {
+        if (!PendingPrefixes(ring).Any()) return null;
+        var down = ring.Members.Where(member => member.IsPresent && !isReachable(member.ReplicaId)).Select(member => member.Name).ToList();
+        if (down.Count > 0)
+        {
+            return $"The rules are waiting for {Phrases.List(down)}. A node that is down may hold the only copy of a write to any key, or "
+                + "may still serve the old rules. Start it, or run 'akkakv cluster remove' if it is lost.";
+        }
+
+        return IsBlockedByMoves(ring) ? "The rules are waiting for partitions to move. Run 'akkakv cluster moves' to check." : null;
     }
 
     /// <summary>Marks all partitions as changed, which fences off writes made under the previous semantics.</summary>
@@ -95,7 +112,20 @@ internal static class RuleChange
                 + "Retry when 'akkakv cluster moves' shows none.");
         }
 
-        return ring with { Partitions = [.. ring.Partitions.Select(partition => partition with { ChangedInEpoch = ring.Epoch })] };
+        return AllChanged(ring);
+    }
+
+    private static RingDocument AllChanged(RingDocument ring) =>
+        ring with { Partitions = [.. ring.Partitions.Select(partition => partition with { ChangedInEpoch = ring.Epoch })] };
+
+    /// <summary>Deferred rules wait for all moves. Others wait only for partitions that have lost too many owners to be compared.</summary>
+    private static bool IsBlockedByMoves(RingDocument ring)
+    {
+        var moving = ring.Partitions.Where(partition => partition.Phase != MovePhase.None);
+        if (ring.DeferredRules is not null) return moving.Any();
+        return moving.Any(partition => !partition.Survivors.IsEmpty || !HasMajority(partition.Owners) || !HasMajority(partition.Next));
+
+        bool HasMajority(ImmutableArray<int> owners) => 2 * owners.Count(index => ring.Members[index].IsPresent) > owners.Length;
     }
 
     private static RingDocument WithRules(RingDocument ring, ImmutableArray<ConflictRule> rules) =>

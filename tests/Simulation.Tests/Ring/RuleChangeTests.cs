@@ -1,0 +1,75 @@
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Simulation.Tests;
+
+/// <summary>What keys that are becoming strong wait for.</summary>
+public sealed class RuleChangeTests
+{
+    private readonly MoveReports _reports = new();
+    private readonly RingDocument _becoming = RingChange.Apply(
+        Simulation.Scripted("A", "B", "C", "D").Ring.Document, [new RuleEdit([], ConflictPolicy.Strong)]);
+
+    [Fact]
+    public void Rule_should_take_effect_while_partitions_wait_for_their_data()
+    {
+        var moving = RingChange.Apply(_becoming, [new LeaveEdit("D")]);
+
+        var strong = Step(Step(moving));
+
+        Assert.True(new Ring(strong).Conflicts.IsStrong("key"u8));
+        Assert.Equal(moving.Partitions.Select(partition => partition.Phase), strong.Partitions.Select(partition => partition.Phase));
+        Assert.All(strong.Partitions, partition => Assert.Equal(strong.Epoch, partition.ChangedInEpoch));
+    }
+
+    [Fact]
+    public void Members_should_not_have_to_be_in_sync_at_the_same_time()
+    {
+        var ring = Step(_becoming);
+        foreach (var member in ring.Members)
+        {
+            Assert.Null(_reports.Next(ring));
+            Report(member, ring, isInSync: true);
+            Report(member, ring, isInSync: false);
+        }
+
+        Assert.True(new Ring(_reports.Next(ring)!).Conflicts.IsStrong("key"u8));
+    }
+
+    [Fact]
+    public void Only_hints_from_before_the_ring_should_count()
+    {
+        var drain = new HintDrain();
+
+        Assert.False(drain.IsComplete(appliedEpoch: 2, HintsFor(1, 2)));
+        Assert.False(drain.IsComplete(appliedEpoch: 2, HintsFor(2, 3)));
+        Assert.True(drain.IsComplete(appliedEpoch: 2, HintsFor(1, 3)));
+        Assert.False(drain.IsComplete(appliedEpoch: 3, HintsFor(1, 3)));
+    }
+
+    [Fact]
+    public void Rule_should_wait_for_a_member_that_is_down_and_name_it()
+    {
+        foreach (var member in _becoming.Members.Skip(1)) Report(member, _becoming, isInSync: true);
+
+        Assert.Null(_reports.Next(_becoming));
+        Assert.StartsWith(
+            "The rules are waiting for A. A node that is down may hold",
+            RuleChange.WhyPending(_becoming, member => member != _becoming.Members[0].ReplicaId), StringComparison.Ordinal);
+    }
+
+    private static HintIndex HintsFor(params ulong[] targets)
+    {
+        var hints = new HintIndex();
+        foreach (var target in targets) hints.Collapse(new ReplicaId(target), new HintedRange(new Token(0), new Token(1), 0));
+        return hints;
+    }
+
+    private RingDocument Step(RingDocument ring)
+    {
+        foreach (var member in ring.Members) Report(member, ring, isInSync: true);
+        return _reports.Next(ring)!;
+    }
+
+    private void Report(RingMember member, RingDocument ring, bool isInSync) =>
+        _reports.Take(new MoveReport(member.ReplicaId.Value, ring.Epoch, [], isInSync, 0, ""), now: 0);
+}
