@@ -22,7 +22,7 @@ internal static class RingChangeCommands
         Staging(
             terminal, "partitions",
             "Stage a new partition count. Splitting takes one step; merging first moves adjacent partitions to the same owners.",
-            ("count", "A power of two")),
+            ("count", "A power of two, which pins the count, or auto to let it grow with the cluster")),
         Staging(terminal, "regroup", "Stage a placement with at most ten peers per node."),
         Replicas(terminal),
         Staging(

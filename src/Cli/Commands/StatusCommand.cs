@@ -57,8 +57,9 @@ internal static class StatusCommand
         {
             if (status.Health is { } health)
                 console.MarkupLine($"{Headline(health)}. {Markup.Escape(health.Detail)}");
+            var pinned = status.PartitionsPinned == true ? " (pinned)" : "";
             console.MarkupLineInterpolated(
-                $"Cluster [bold]{status.ClusterId}[/], ring epoch {status.RingEpoch}, {status.Partitions} partitions");
+                $"Cluster [bold]{status.ClusterId}[/], ring epoch {status.RingEpoch}, {status.Partitions} partitions{pinned}");
             console.MarkupLineInterpolated(
                 $"{status.Replicas} replicas of each key; W={status.WriteQuorum}, R={status.ReadQuorum} by default");
             // If no further failure can be tolerated, a finding reports it. During an outage, the tolerance would contradict the verdict.

@@ -101,6 +101,18 @@ public sealed record Partition(ImmutableArray<int> Owners, long ChangedInEpoch)
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public sealed record DataCenterReplicas(string Name, int Replicas);
 
+/// <summary>Whether the partition count grows automatically. The numeric values are part of the disk format.</summary>
+internal enum PartitionSizing
+{
+    /// <summary>The cluster was founded by an earlier release, and the choice has not been recorded yet.</summary>
+    Unspecified = 0,
+
+    Automatic = 1,
+
+    /// <summary>An operator has chosen the count.</summary>
+    Pinned = 2,
+}
+
 /// <summary>The minimum and maximum number of nodes that the autoscaler keeps.</summary>
 internal sealed record NodeLimits(int Least, int Most);
 
@@ -167,6 +179,8 @@ public sealed record RingDocument
     /// The target partition count of a partition merge in progress, a power of two below the current count; 0 if there is no merge.
     /// </summary>
     public int PartitionsWanted { get; init; }
+
+    internal PartitionSizing PartitionSizing { get; init; }
 
     /// <summary>
     /// The features that every node must support, in ascending order. Features are never removed, and unknown values are preserved.

@@ -33,6 +33,7 @@ namespace AkkaKv.Node;
 ///   load                       LoadReporterActor    reports this node's load to the autoscaler
 ///   findings                   FindingsActor        checks for conditions that need an operator's attention
 ///   replacement                ReplacementActor     replaces a member that stays down
+///   partition-growth           PartitionGrowthActor splits the partitions as the cluster grows
 ///   autoscaler                 AutoscalerActor      adds and removes nodes based on load, while this node is the leader
 ///   bootstrap                  BootstrapActor       starts the other pods of a new StatefulSet
 ///   certificates               CertificateActor     reloads the TLS files when they change
@@ -255,6 +256,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         Context.ActorOf(FindingsActor.Props(_parts), "findings");
         if (settings.Cluster.ReplaceAfter is { } replaceAfter)
             Context.ActorOf(ReplacementActor.Props(_node, _parts.Replacement, replaceAfter), "replacement");
+        Context.ActorOf(PartitionGrowthActor.Props(_parts), PartitionGrowthActor.Name);
         if (settings.Autoscale.Mode != AutoscaleMode.Off) Context.ActorOf(AutoscalerActor.Props(_parts), "autoscaler");
         if (Bootstrap.TakesPart(settings)) Context.ActorOf(BootstrapActor.Props(_node, _peers), "bootstrap");
         if (!_parts.Certificates.Reloaders.IsEmpty) Context.ActorOf(CertificateActor.Props(_node, _parts.Certificates), "certificates");

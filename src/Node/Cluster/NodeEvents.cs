@@ -50,6 +50,9 @@ internal sealed class NodeEvents
             Add("member-left", $"{member.Name} left the ring");
         if (!before.IsMoving && ring.IsMoving) Add("moves-began", "Partition moves started");
         if (before.IsMoving && !ring.IsMoving) Add("moves-ended", "Partition moves finished");
+        var (oldCount, newCount) = (before.Document.Partitions.Length, ring.Document.Partitions.Length);
+        if (newCount > oldCount) Add("partitions-split", $"The {oldCount} partitions were split into {newCount}");
+        if (newCount < oldCount) Add("partitions-merged", $"The {oldCount} partitions were merged into {newCount}");
         if (UpgradeLevel.Of(ring.Document) is { } level && level != UpgradeLevel.Of(before.Document))
             Add("upgrade-finalized", $"The upgrade to version {level.Version} was finalized");
         AddRuleChanges(before.Document.ConflictRules, ring.Document.ConflictRules);

@@ -36,6 +36,9 @@ internal sealed record ClusterStatus
 
     public int? Partitions { get; set; }
 
+    [Description("True if an operator has chosen the partition count. Otherwise it grows with the nodes and the data.")]
+    public bool? PartitionsPinned { get; set; }
+
     [Description("The configured replication factor, summed over all data centers.")]
     public int? Replicas { get; set; }
 

@@ -49,6 +49,9 @@ internal sealed record GatedFeature(string Name, NodeFeature Level, string Descr
     public static GatedFeature FormerMemberPruning { get; } =
         Add("former-member-pruning", NodeFeature.Version050, "Pruning former members from version vectors");
 
+    public static GatedFeature PartitionGrowth { get; } =
+        Add("partition-growth", NodeFeature.Version050, "Splitting partitions automatically as the cluster grows");
+
     public static IReadOnlyList<GatedFeature> All => Registered;
 
     /// <summary>The error message for a request that needs this feature too early.</summary>

@@ -8,13 +8,17 @@ namespace AkkaKv.Node;
 /// <summary>How a cluster forms its first ring.</summary>
 public sealed record ClusterSettings
 {
+    internal const int DefaultPartitions = 256;
+
+    private const string PartitionsKey = "akkakv.cluster.partitions";
+
     /// <summary>The Akka cluster's seed nodes, as host:port, in the same order on every node.</summary>
     public required ImmutableArray<string> SeedNodes { get; init; }
 
     /// <summary>The number of nodes that must join the Akka cluster before the first ring is created.</summary>
     public required int Expect { get; init; }
 
-    /// <summary>The number of partitions (Q), a power of two.</summary>
+    /// <summary>The number of partitions (Q), a power of two. If the setting is automatic, this is the minimum.</summary>
     public required int Partitions { get; init; }
 
     /// <summary>The replication factor (N) in each data center that is not listed in <see cref="ReplicasByDataCenter"/>.</summary>
@@ -47,6 +51,16 @@ public sealed record ClusterSettings
     /// <summary>True if the first ring enforces access control, although it has no users yet.</summary>
     internal bool StartsEnforced { get; init; }
 
+    /// <summary>True unless a partition count is configured, in a file or through <see cref="Partitions"/>.</summary>
+    internal bool GrowsPartitions
+    {
+        get => field && Partitions == DefaultPartitions;
+        init;
+    }
+
+    /// <summary>The size on disk above which the partitions are split, unless their count is pinned.</summary>
+    internal long PartitionLimitBytes { get; init; } = 8L << 30;
+
     internal static ClusterSettings Read(SettingsReader read)
     {
         const string Replicas = "akkakv.cluster.replicas";
@@ -60,7 +74,9 @@ public sealed record ClusterSettings
             ReplicasByDataCenter = ReadReplicasByDataCenter(read),
             Expect = read.Number("akkakv.cluster.expect", 1, 1000),
             FoundingDelay = read.Duration("akkakv.cluster.founding-delay", TimeSpan.Zero, TimeSpan.FromMinutes(10)),
-            Partitions = read.Number("akkakv.cluster.partitions", 8, 65536),
+            Partitions = read.IsAutomatic(PartitionsKey) ? DefaultPartitions : read.Number(PartitionsKey, 8, 65536),
+            GrowsPartitions = read.IsAutomatic(PartitionsKey),
+            PartitionLimitBytes = read.Bytes("akkakv.cluster.partition-bytes", 64 << 10, 1L << 40),
             WriteQuorum = read.Number("akkakv.cluster.write-quorum", 1, most, Replicas),
             ReadQuorum = read.Number("akkakv.cluster.read-quorum", 1, most, Replicas),
             ConflictRules = ConflictRuleSettings.Read(read),
@@ -70,7 +86,7 @@ public sealed record ClusterSettings
             StartsEnforced = ReadStartsEnforced(read),
         };
         if (!BitOperations.IsPow2(settings.Partitions))
-            read.Fail("akkakv.cluster.partitions", $"is {settings.Partitions}; it must be a power of two");
+            read.Fail(PartitionsKey, $"is {settings.Partitions}; it must be a power of two");
         if (settings.Expect < replicas && read.AreValid(Replicas))
         {
             read.Fail(

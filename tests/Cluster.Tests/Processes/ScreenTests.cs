@@ -24,7 +24,7 @@ public sealed partial class ScreenTests
         Assert.Equal(
             """
             All keys are available. 3 nodes up; every key has 3 replicas.
-            Cluster ID, ring epoch 1, 64 partitions
+            Cluster ID, ring epoch 1, 64 partitions (pinned)
             3 replicas of each key; W=2, R=2 by default
             1 more node can fail without making any key unavailable.
             n0 has no pending hints
@@ -79,7 +79,7 @@ public sealed partial class ScreenTests
         Assert.Equal(
             """
             Cannot tolerate another node failure. All keys are still available; all partitions are under-replicated.
-            Cluster ID, ring epoch 1, 64 partitions
+            Cluster ID, ring epoch 1, 64 partitions (pinned)
             3 replicas of each key; W=2, R=2 by default
             n2 is down (reported by n0 and n1): WHY
               Restart it; other nodes keep hints for it. If it is permanently lost, replace it: akkakv cluster replace n2 NODE --lost.

@@ -41,6 +41,7 @@ public sealed class NodeSettingsTests
     [InlineData("cluster.write-quorum", "4", "from 1 to 3, because akkakv.cluster.replicas is 3")]
     [InlineData("cluster.read-quorum", "0", "from 1 to 3")]
     [InlineData("cluster.read-quorum", "4", "from 1 to 3")]
+    [InlineData("cluster.partition-bytes", "1024", "from 65536")]
     [InlineData("repair.enabled", "maybe", "on or off")]
     [InlineData("repair.interval", "10", "from 100 to")]
     [InlineData("transfer.bytes-per-second", "fast", "from 65536")]

@@ -14,13 +14,18 @@ internal static class RingFounding
     {
         var members = MembersOf(cards);
         var replicas = ReplicasOf(members, settings);
+        var allReplicas = replicas.Sum(dataCenter => dataCenter.Replicas);
+        var partitions = settings.GrowsPartitions
+            ? PartitionGrowth.CountFor(settings.Partitions, members.Length, allReplicas)
+            : settings.Partitions;
         var ring = new RingDocument
         {
             ClusterId = Guid.NewGuid(),
             Epoch = 1,
             Members = members,
-            Partitions = [.. ClaimPlanner.Claim(members, settings.Partitions, replicas).Select(owners => new Partition(owners, 1))],
-            Replicas = replicas.Sum(dataCenter => dataCenter.Replicas),
+            Partitions = [.. ClaimPlanner.Claim(members, partitions, replicas).Select(owners => new Partition(owners, 1))],
+            PartitionSizing = settings.GrowsPartitions ? PartitionSizing.Automatic : PartitionSizing.Pinned,
+            Replicas = allReplicas,
             // A single-data-center ring keeps the format of older releases, which has no data center list.
             DataCenters = replicas.Length > 1 ? replicas : [],
             WriteQuorum = settings.WriteQuorum,

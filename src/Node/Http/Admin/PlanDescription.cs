@@ -6,7 +6,7 @@ internal static class PlanDescription
     public static PlanResponse Of(NodeParts node, IReadOnlyList<RingEdit> edits, RingPlan plan, PlannedReceiver[] receivers, bool withRing)
     {
         var ring = node.Context.Ring!;
-        var partition = plan.Moves > 0 ? PartitionSize.Sample(new StoreRows(node.Disk.Stores), ring, node.Context.Self) : default;
+        var partition = plan.Moves > 0 ? SamplePartition(node, ring, plan) : default;
         var share = node.Background.ShareOf(WorkClass.Move);
         var limit = PlannedReceiver.LowestRateLimit(receivers, assumed: node.Context.Settings.Transfers.BytesPerSecond);
         var duration = MoveEstimate.Of(plan, partition, limit, share);
@@ -18,6 +18,7 @@ internal static class PlanDescription
         [
             WarningOf(plan) ?? PlannedReceiver.SpaceWarning(receivers, partition),
             ToleranceWarning(RingMoves.FailuresSurvivedAfterMoves(plan.Before), survivableAfterward),
+            edits.Any(edit => edit is PartitionsEdit { Partitions: not null }) ? null : SplitNotice(plan),
         ];
         var risk = PairRisk.Of(plan.Before);
         var riskAfterward = PairRisk.Of(plan.After);
@@ -59,6 +60,18 @@ internal static class PlanDescription
             Ring = withRing ? ShortRing.Of(plan.After) : null,
         };
     }
+
+    /// <summary>A plan that splits the partitions moves the smaller ones.</summary>
+    private static PartitionSize SamplePartition(NodeParts node, Ring ring, RingPlan plan)
+    {
+        var size = PartitionSize.Sample(new StoreRows(node.Disk.Stores), ring, node.Context.Self);
+        var parts = Math.Max(1, plan.After.Partitions.Length / ring.Document.Partitions.Length);
+        return new PartitionSize(size.Bytes / parts, size.Rows / parts);
+    }
+
+    private static string? SplitNotice(RingPlan plan) => plan.After.Partitions.Length > plan.Before.Partitions.Length
+        ? $"The {plan.Before.Partitions.Length} partitions are first split into {plan.After.Partitions.Length}, to keep the shares even."
+        : null;
 
     private static string? ToleranceWarning(int before, int after)
     {

@@ -59,6 +59,7 @@ internal static class StatusEndpoint
             ClusterId = document.ClusterId.ToString(),
             RingEpoch = document.Epoch,
             Partitions = document.Partitions.Length,
+            PartitionsPinned = PartitionGrowth.IsPinned(document, node.Context.Settings.Cluster),
             Replicas = document.Replicas,
             DataCenters = [.. document.DataCenters.Select(center => DescribeDataCenter(center.Name, center.Replicas, view))],
             DataCenterLosses = DataCenterLoss.Of(document),

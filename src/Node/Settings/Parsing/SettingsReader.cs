@@ -132,7 +132,7 @@ internal sealed class SettingsReader(SettingTree settings, SettingTree reference
         var isInteger = decimal.TryParse(text, Styles, CultureInfo.InvariantCulture, out var number) && decimal.IsInteger(number);
         if (isInteger && number >= minimum && number <= maximum) return (long)number;
         Fail(key, $"is '{text}'; it must be an integer from {minimum} to {maximum}{Because(because)}", because);
-        return long.Parse(DefaultOf(key), CultureInfo.InvariantCulture);
+        return long.TryParse(DefaultOf(key), CultureInfo.InvariantCulture, out var fallback) ? fallback : minimum;
     }
 
     public bool IsAutomatic(string key) => Text(key).Equals("auto", StringComparison.OrdinalIgnoreCase);

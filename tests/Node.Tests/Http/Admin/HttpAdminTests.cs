@@ -118,7 +118,7 @@ public sealed class HttpAdminTests(SharedCluster shared)
         var settings = (await shared.Http.GetAsync("/cluster/config")).Json.GetProperty("settings").EnumerateArray()
             .ToDictionary(setting => setting.GetProperty("key").GetString()!);
         Assert.Equal("text", settings["akkakv.cluster.partitions"].GetProperty("from").GetString());
-        Assert.Equal(("64", "256"), Values(settings["akkakv.cluster.partitions"]));
+        Assert.Equal(("64", "auto"), Values(settings["akkakv.cluster.partitions"]));
         Assert.Equal("reference", settings["akkakv.storage.zstd-level"].GetProperty("from").GetString());
 
         static (string?, string?) Values(JsonElement setting) => (setting.GetProperty("value").GetString(), setting.GetProperty("default").GetString());

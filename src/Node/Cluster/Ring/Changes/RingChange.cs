@@ -49,7 +49,8 @@ internal static class RingChange
         var stayed = RingCopies.Possible(next with { Members = involuntary.Aggregate(ring.Members, Edited) });
         if (RingCopies.Validate(next, stayed) is { } error)
             throw new RingChangeException(error.Message) { IsIncomplete = !ring.DataCenters.IsEmpty };
-        foreach (var cut in edits.OfType<PartitionsEdit>()) next = PartitionCut.Apply(next, cut.Partitions);
+        next = edits.OfType<PartitionsEdit>().Aggregate(next, PartitionGrowth.Apply);
+        if (edits.Any(edit => edit is JoinEdit)) next = PartitionGrowth.BeforeJoins(next);
         foreach (var rule in edits.OfType<RuleEdit>()) next = RuleChange.Apply(next, rule);
         if (RingTooLarge.Of(next.Partitions.Length, next.Replicas) is { } tooLarge) throw new RingChangeException(tooLarge.Message);
         var isRebalanced = edits.Any(edit => edit is not (ReplaceEdit or AddressEdit or PartitionsEdit or RuleEdit));

@@ -82,12 +82,12 @@ internal sealed record PlaceEdit(string Name, string DataCenter, string Rack) : 
     public override string Text => $"{Name} is in rack '{Rack}' of data centre '{DataCenter}'";
 }
 
-/// <summary>Changes the number of partitions.</summary>
-/// <param name="Partitions">A power of two. Passing the current count cancels an unfinished merge.</param>
-internal sealed record PartitionsEdit(int Partitions) : RingEdit
+/// <summary>Changes and pins the number of partitions, or lets it grow automatically (<see cref="PartitionGrowth"/>).</summary>
+/// <param name="Partitions">A power of two, or null for automatic growth. Null and the current count cancel an unfinished merge.</param>
+internal sealed record PartitionsEdit(int? Partitions) : RingEdit
 {
     /// <inheritdoc/>
-    public override string Text => $"there are {Partitions} partitions";
+    public override string Text => Partitions is null ? "the partition count grows automatically" : $"there are {Partitions} partitions";
 }
 
 /// <summary>Moves partitions so that each node shares them with few others (<see cref="CellMode.Regroup"/>).</summary>
