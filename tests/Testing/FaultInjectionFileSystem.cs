@@ -22,6 +22,7 @@ public sealed class FaultInjectionFileSystem : IFileSystem
     private readonly Dictionary<string, MemoryFile> _durable = [];
     private readonly List<NameChange> _unsyncedChanges = [];
     private bool _crashed;
+    private long _bytesRead;
 
     public FaultInjectionFileSystem(int seed = 0) => _random = new Random(seed);
 
@@ -35,6 +36,9 @@ public sealed class FaultInjectionFileSystem : IFileSystem
 
     /// <summary>Calls so far.</summary>
     public int Calls { get; private set; }
+
+    /// <summary>The bytes that reads have returned from the disk.</summary>
+    public long BytesRead => Interlocked.Read(ref _bytesRead);
 
     /// <summary>The limit on the total size of all files, or null for none.</summary>
     public long? CapacityBytes { get; set; }
@@ -284,6 +288,7 @@ public sealed class FaultInjectionFileSystem : IFileSystem
         {
             var copy = new byte[buffer.Length];
             var read = disk.Call(IoOperation.Read, path, () => file.Read(offset, copy));
+            Interlocked.Add(ref disk._bytesRead, read);
             copy.CopyTo(buffer);
             return read;
         }

@@ -9,20 +9,23 @@ internal static class AntiEntropyCodec
     {
         var wire = new Wire.TreeQuery { Range = RangeOf(query), Level = query.Level, Depth = query.Depth, IsUpperHalf = query.IsUpperHalf };
         wire.Nodes.AddRange(query.Nodes);
+        wire.SubleafBits = query.SubleafBits;
         return wire;
     }
 
     public static TreeQuery FromWire(Wire.TreeQuery wire) =>
-        new(RangeOf(wire.Range), wire.Level, [.. wire.Nodes], wire.Depth, wire.IsUpperHalf);
+        new(RangeOf(wire.Range), wire.Level, [.. wire.Nodes], wire.Depth, wire.IsUpperHalf) { SubleafBits = wire.SubleafBits };
 
     public static Wire.LeafQuery ToWire(LeafQuery query)
     {
         var wire = new Wire.LeafQuery { Range = RangeOf(query), FromToken = query.FromToken, Limit = query.Limit };
         wire.Leaves.AddRange(query.Leaves);
+        wire.SubleafBits = query.SubleafBits;
         return wire;
     }
 
-    public static LeafQuery FromWire(Wire.LeafQuery wire) => new(RangeOf(wire.Range), [.. wire.Leaves], wire.FromToken, wire.Limit);
+    public static LeafQuery FromWire(Wire.LeafQuery wire) =>
+        new(RangeOf(wire.Range), [.. wire.Leaves], wire.FromToken, wire.Limit) { SubleafBits = wire.SubleafBits };
 
     public static Wire.RecordQuery ToWire(RecordQuery query)
     {

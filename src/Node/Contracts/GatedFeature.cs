@@ -52,6 +52,9 @@ internal sealed record GatedFeature(string Name, NodeFeature Level, string Descr
     public static GatedFeature PartitionGrowth { get; } =
         Add("partition-growth", NodeFeature.Version050, "Splitting partitions automatically as the cluster grows");
 
+    public static GatedFeature Subleaves { get; } =
+        Add("subleaves", NodeFeature.Version050, "Finer Merkle trees, with which repair reads less in large clusters");
+
     public static IReadOnlyList<GatedFeature> All => Registered;
 
     /// <summary>The error message for a request that needs this feature too early.</summary>

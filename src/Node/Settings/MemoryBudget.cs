@@ -33,9 +33,11 @@ internal sealed record MemoryBudget
         Settings = settings;
         HeapBytes = Math.Min((32 * MiB) + (TotalBytes / 8), 2048 * MiB);
 
-        // Each store copies its leaves to save them.
         KeepsLastChanges = repair.IsEnabled && TotalBytes >= 1024 * MiB;
-        LeafBytes = repair.IsEnabled ? (((2L * stores) + (KeepsLastChanges ? 1 : 0)) * sizeof(ulong)) << repair.LeafBits : 0;
+        KeepsSubleaves = repair.IsEnabled && TotalBytes >= 2048 * MiB;
+        // Each store copies its leaves and subleaves to save them.
+        var leafArrays = ((KeepsSubleaves ? 4L : 2L) * stores) + (KeepsLastChanges ? 1 : 0);
+        LeafBytes = repair.IsEnabled ? (leafArrays * sizeof(ulong)) << repair.LeafBits : 0;
         var storage = TotalBytes - RuntimeBytes - HeapBytes - LeafBytes;
         var perStore = storage * 2 / 3 / stores;
         MemtablesPerStore = perStore >= 3 * (settings.MemtableBytes ?? FullMemtableBytes) ? 3 : 2;
@@ -77,6 +79,9 @@ internal sealed record MemoryBudget
 
     /// <summary>True if the node remembers the last change of each leaf. In a small budget, the memtables need that memory more.</summary>
     public bool KeepsLastChanges { get; }
+
+    /// <summary>True if the node may divide its leaves. A smaller budget suits so little data that the leaves stay small.</summary>
+    public bool KeepsSubleaves { get; }
 
     /// <summary>The active memtable and those that may wait to be flushed. With only two, each flush slows fast writers.</summary>
     public int MemtablesPerStore { get; }

@@ -29,6 +29,9 @@ public sealed record RepairSettings
     /// <summary>The base-2 logarithm of the number of leaves.</summary>
     public required int LeafBits { get; init; }
 
+    /// <summary>The data per leaf from which a node divides its leaves (<see cref="SubleafPlan"/>).</summary>
+    internal long LeafLimitBytes { get; init; }
+
     /// <summary>True if <see cref="BytesPerSecond"/> is automatic, and grows with the data (<see cref="ScaledRateLimiter"/>).</summary>
     internal bool ScalesNetworkRate { get; init; }
 
@@ -49,6 +52,7 @@ public sealed record RepairSettings
             ScalesReadRate = read.IsAutomatic(ReadRateKey),
             ScrubInterval = read.Duration("akkakv.repair.scrub-interval", TimeSpan.FromSeconds(1), TimeSpan.FromDays(365)),
             LeafBits = BitOperations.Log2((uint)leaves),
+            LeafLimitBytes = read.Bytes("akkakv.repair.leaf-bytes", 0, 1L << 40),
         };
     }
 }

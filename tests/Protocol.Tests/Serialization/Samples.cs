@@ -282,6 +282,8 @@ internal static class Samples
         ["sign-of-life-loading-v1"] = new SignOfLife(Cluster, Replica, new Incarnation(1, 0), 2, 1) { IsLoading = true },
         ["sign-of-life-least-v1"] = new SignOfLife(Cluster, Replica, new Incarnation(1, 0), 1, 0),
         ["tree-query-v1"] = new TreeQuery(Range, 3, [160, 163], 2, IsUpperHalf: true),
+        ["tree-query-subleaves-v1"] = new TreeQuery(Range, 0, [4096, 8191], 0, IsUpperHalf: false) { SubleafBits = 5 },
+        ["leaf-query-subleaves-v1"] = new LeafQuery(Range, [131_072, 262_143], 0, 2048) { SubleafBits = 5 },
         ["leaf-query-v1"] = new LeafQuery(Range, [4096, 8191], 0x0123_4567_89AB_CDEF, 3000),
         ["record-query-v1"] = new RecordQuery(Range, [1, ulong.MaxValue], Bytes("row"), 49152),
         ["replica-read-purge-v1"] = new ReplicaRead(Bytes("name"), 0x0123_4567_89AB_CDEF) { PurgeNumber = 7 },

@@ -15,7 +15,7 @@ internal sealed class MemoryReplica : IReplicaRows, IRecordWriter, IRateLimiter,
     private readonly LeafShape _shape;
     private readonly SortedList<byte[], byte[]>?[] _rows;
     private readonly ImmutableArray<LeafTable> _tables;
-    private readonly LeafDeltas _deltas = new();
+    private readonly LeafDeltas _deltas = new() { SelectsSubleaves = true };
     private readonly ulong[] _sequences;
 
     public MemoryReplica(int leafBits, int stores)
@@ -33,6 +33,16 @@ internal sealed class MemoryReplica : IReplicaRows, IRecordWriter, IRateLimiter,
     public MerkleTree Tree { get; }
 
     public RepairServer Side { get; }
+
+    /// <summary>False to write the notes of earlier releases, which do not update subleaves.</summary>
+    public bool NotesSubleaves
+    {
+        get => _deltas.SelectsSubleaves;
+        set => _deltas.SelectsSubleaves = value;
+    }
+
+    /// <summary>A planted bug: notes claim to select a subleaf, but select only the leaf.</summary>
+    public bool MisplacesChanges { get; set; }
 
     /// <summary>Keys whose records this replica rejects.</summary>
     public Func<byte[], bool> Refuses { get; set; } = _ => false;
@@ -62,9 +72,33 @@ internal sealed class MemoryReplica : IReplicaRows, IRecordWriter, IRateLimiter,
         var before = Of(key);
         var store = (int)(token.Value & (ulong)(_tables.Length - 1));
         _deltas.Clear();
-        _deltas.Add(rowKey, before?.Hash(key) ?? 0, RecordCodec.Decode(row).Hash(key));
+        var noted = MisplacesChanges ? RowKey.First(_shape.StartOf(_shape.LeafOf(token))!.Value) : rowKey;
+        _deltas.Add(noted, before?.Hash(key) ?? 0, RecordCodec.Decode(row).Hash(key));
         _tables[store].Take(++_sequences[store], _deltas.Note.Span);
         (_rows[_shape.LeafOf(token)] ??= new SortedList<byte[], byte[]>(ByBytes))[rowKey] = row;
+    }
+
+    /// <summary>Builds the subleaves of a plan from the rows, as <see cref="LeafCheck"/> does.</summary>
+    public void Divide(SubleafPlan plan)
+    {
+        foreach (var (store, table) in _tables.Index())
+        {
+            table.Use(plan);
+            while (table.NextUndivided(_ => false) is { } block)
+            {
+                var watch = table.Watch(block)!;
+                Assert.True(table.TryUseSnapshot(watch, table.Sequence));
+                var (from, until) = _shape.RowsOf(watch.Leaves);
+                foreach (var row in Scan(from, until))
+                {
+                    var token = RowKey.TokenOf(row.Key.Span);
+                    if (StoreIndex.Of(token, _tables.Length) == store)
+                        watch.AddRow(token, RecordCodec.Decode(row.Value).Hash(RowKey.KeyOf(row.Key).Span));
+                }
+
+                Assert.Equal(0, table.Correct(watch));
+            }
+        }
     }
 
     /// <summary>Merges a record, as a replica does when it receives one.</summary>

@@ -42,6 +42,22 @@ public sealed class BulkLoadTests : IDisposable
     }
 
     [Fact]
+    public void Load_should_update_the_subleaves()
+    {
+        var (leaves, held) = (_process.Leaves, LoadProcess.Shape.RangeOf(0, partitions: 16));
+        leaves.Use(SubleafPlan.Of(LoadProcess.Shape, [held]));
+        Assert.NotNull(LeafCheck.Run(leaves, block: 0, _process.Store));
+        var keys = LoadRows.Keys(5_000);
+
+        Load(AnySize, keys);
+
+        var divided = LoadProcess.Shape.Divided(4);
+        var expected = new ulong[divided.Leaves];
+        foreach (var key in keys) expected[divided.LeafOf(RowKey.TokenOf(key))] ^= RecordHashReader.Hash(Plain, RowKey.KeyOf(key).Span);
+        Assert.Equal(expected[..(held.Count << 4)], Enumerable.Range(0, held.Count).SelectMany(leaves.SubleavesOf));
+    }
+
+    [Fact]
     public void Special_records_should_take_the_ordinary_write_path()
     {
         var register = RegisterCodec.Encode(RegisterRecord.Of(null, default) with { Promised = new Ballot(1, 1) });

@@ -41,6 +41,15 @@ public sealed record TreeQuery(RepairRange Range, uint Level, ImmutableArray<uin
     /// <summary>The largest allowed <see cref="Depth"/>.</summary>
     public const int MaximumDepth = 2;
 
+    /// <summary>The largest allowed <see cref="SubleafBits"/>.</summary>
+    internal const int MaximumSubleafBits = 8;
+
+    /// <summary>
+    /// For level 0, requests the full hashes of up to 2^n equal parts of each leaf instead of the leaf's own. The receiver may divide the
+    /// leaves less finely or not at all, as earlier releases do, which the length of its response shows.
+    /// </summary>
+    internal uint SubleafBits { get; init; }
+
     /// <summary>
     /// Half hashes in the response for each node: both halves of its own hash, or one half for each of its 4 children or 16 grandchildren.
     /// </summary>
@@ -60,6 +69,11 @@ public sealed record LeafQuery(RepairRange Range, ImmutableArray<uint> Leaves, u
 
     /// <summary>The largest allowed <see cref="Limit"/>.</summary>
     public const int MaximumLimit = 3000;
+
+    /// <summary>
+    /// If not 0, <see cref="Leaves"/> lists subleaves, of which each leaf has 2^n. Send it only to a node that has reported subleaves.
+    /// </summary>
+    internal uint SubleafBits { get; init; }
 }
 
 /// <summary>Requests records. The response is <see cref="ReplicaRows"/>, in ascending order.</summary>

@@ -43,6 +43,7 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers, IDisposable
     private readonly NodeRepair _repair;
     private readonly PurgeNumberFetcher _purgeNumbers;
     private readonly ImmutableArray<LeafScrub> _scrubs;
+    private readonly SubleafPlanner _subleaves;
     private readonly CancellationTokenSource _stopping = new();
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private int _serving;
@@ -59,6 +60,7 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers, IDisposable
         _transfers = transfers;
         _self = Self;
         _purgeNumbers = new PurgeNumberFetcher(node, disk, peers, life.CheckIdentity, replicaClient.AskAsync);
+        _subleaves = new SubleafPlanner(node, disk);
         _scrubs =
         [
             .. disk.Leaves.Select((leaves, index) =>
@@ -250,6 +252,7 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers, IDisposable
         {
             try
             {
+                _subleaves.Update();
                 foreach (var scrub in _scrubs) await scrub.RunAsync(stopping).ConfigureAwait(false);
             }
             catch (OperationCanceledException)

@@ -12,16 +12,17 @@ namespace AkkaKv.Node;
 /// needs twice the round trips. Where few nodes differ, an exchange requests two levels at once, so it finds a single difference in a
 /// partition of 4,096 leaves with four hash requests.
 /// </remarks>
-/// <param name="LeafBits">The base-2 logarithm of the number of leaves, from 0 to <see cref="SliceBits"/>.</param>
+/// <param name="LeafBits">The base-2 logarithm of the number of leaves, in a stored tree from 0 to <see cref="SliceBits"/>.</param>
 internal readonly record struct LeafShape(int LeafBits)
 {
-    /// <summary>The number of leading token bits that select a leaf at the finest resolution. Commit log notes store this many.</summary>
+    /// <summary>The number of leading token bits that select a leaf of the largest tree. Commit log notes store at least these.</summary>
     public const int SliceBits = 20;
 
     public const int FanOut = MerkleHash.FanOut;
 
     private const int FanOutBits = 2;
     private const int MaximumBlockLevels = 4;
+    private const int MaximumSegmentBits = 16;
 
     public int Leaves => 1 << LeafBits;
 
@@ -32,6 +33,11 @@ internal readonly record struct LeafShape(int LeafBits)
 
     public int Blocks => Leaves / BlockLeaves;
 
+    /// <summary>The number of segments, the units that are divided into subleaves. One is as large as the smallest partition.</summary>
+    public int Segments => 1 << Math.Min(LeafBits, MaximumSegmentBits);
+
+    public int SegmentLeaves => 1 << Math.Max(0, LeafBits - MaximumSegmentBits);
+
     public int TopLevel => LeafBits / FanOutBits;
 
     /// <summary>The number of nodes on a level.</summary>
@@ -39,8 +45,8 @@ internal readonly record struct LeafShape(int LeafBits)
 
     public int LeafOf(Token token) => LeafBits == 0 ? 0 : (int)(token.Value >> (64 - LeafBits));
 
-    /// <summary>The leaf that contains a token slice from a commit log note.</summary>
-    public int LeafOf(uint slice) => (int)(slice >> (SliceBits - LeafBits));
+    /// <summary>The shape whose leaves are this shape's subleaves, if each leaf has 2^<paramref name="bits"/> of them.</summary>
+    public LeafShape Divided(int bits) => new(LeafBits + bits);
 
     /// <summary>The first token of a leaf; null past the last leaf.</summary>
     public Token? StartOf(int leaf) => leaf >= Leaves ? null : new Token(LeafBits == 0 ? 0 : (ulong)leaf << (64 - LeafBits));

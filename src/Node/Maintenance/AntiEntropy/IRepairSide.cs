@@ -23,6 +23,9 @@ internal readonly record struct PurgeView(ulong Number, bool IsOpen, long? Expir
 /// <summary>The local side of an exchange, which can also read individual records.</summary>
 internal interface ILocalSide : IRepairSide
 {
+    /// <summary>True if this node divides some of its Merkle tree's leaves.</summary>
+    bool HasSubleaves { get; }
+
     /// <summary>The state of the latest purge of a partition, as this node knows it.</summary>
     PurgeView PurgeOf(RepairRange range);
 

@@ -10,7 +10,8 @@ namespace AkkaKv.Node;
 internal readonly record struct LeafCheckResult(bool WasDoubtful, int WrongLeaves, long BytesRead);
 
 /// <summary>
-/// Verifies a block of a store's Merkle tree leaves against its rows and corrects them. Used by the background scrub and to rebuild leaves.
+/// Verifies a block of a store's Merkle tree leaves against its rows and corrects them, and builds its subleaves. Used by the background
+/// scrub and to rebuild leaves.
 /// </summary>
 internal static class LeafCheck
 {
@@ -33,9 +34,9 @@ internal static class LeafCheck
         try
         {
             using var snapshot = SnapshotFrom(store, watch.Sequence);
-            if (snapshot is null || table.At(watch, snapshot.Sequence) is not { } off) return null;
-            var bytes = AddRows(table.Shape, watch, snapshot, off);
-            return table.Correct(watch, off) is { } wrong ? new LeafCheckResult(wasDoubtful, wrong, bytes) : null;
+            if (snapshot is null || !table.TryUseSnapshot(watch, snapshot.Sequence)) return null;
+            var bytes = AddRows(table.Shape, watch, snapshot);
+            return table.Correct(watch) is { } wrong ? new LeafCheckResult(wasDoubtful, wrong, bytes) : null;
         }
         finally
         {
@@ -58,17 +59,16 @@ internal static class LeafCheck
         return null;
     }
 
-    /// <summary>XORs the row hashes out of the leaves. Any nonzero remainder is the leaf's error.</summary>
-    private static long AddRows(LeafShape shape, LeafWatch watch, ISnapshot snapshot, ulong[] leaves)
+    private static long AddRows(LeafShape shape, LeafWatch watch, ISnapshot snapshot)
     {
-        var (from, until) = shape.RowsOf(new LeafRange(watch.FirstLeaf, watch.FirstLeaf + leaves.Length));
+        var (from, until) = shape.RowsOf(watch.Leaves);
         var bytes = 0L;
         foreach (var row in snapshot.Scan(from, until))
         {
             bytes += row.Key.Length + row.Value.Length;
             if (!RowKey.IsRecord(row.Key.Span)) continue;
             var hash = RecordCodec.Decode(row.Value).Hash(RowKey.KeyOf(row.Key).Span);
-            leaves[shape.LeafOf(RowKey.TokenOf(row.Key.Span)) - watch.FirstLeaf] ^= hash;
+            watch.AddRow(RowKey.TokenOf(row.Key.Span), hash);
         }
 
         return bytes;

@@ -4,7 +4,7 @@ namespace AkkaKv.Node;
 
 /// <summary>
 /// Verifies one store's Merkle tree leaves against its rows. Suspect blocks are checked immediately, and the rest round-robin at a rate
-/// that spreads one pass over the configured interval.
+/// that spreads one pass over the configured interval. A check also builds a block's subleaves, so blocks that lack them come early.
 /// </summary>
 /// <remarks>Not thread-safe. A block with unreadable rows is retried later; the read path repairs the corruption itself.</remarks>
 /// <param name="leaves">The leaves.</param>
@@ -19,6 +19,9 @@ internal sealed class LeafScrub(
     /// <summary>How many suspect blocks to check before persisting the leaves, so that a restart resumes from there.</summary>
     private const int BlocksPerCheckpoint = 256;
 
+    /// <summary>A run that has read this much builds no more subleaves, so that the suspect blocks of other stores do not wait.</summary>
+    private const long SubleafBytesPerRun = 64 << 20;
+
     /// <summary>The delay before retrying a block that could not be checked.</summary>
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMinutes(1);
 
@@ -31,10 +34,11 @@ internal sealed class LeafScrub(
     /// <summary>The number of incorrect leaves found in blocks that were not suspect.</summary>
     public long WrongLeaves { get; private set; }
 
-    /// <summary>Checks all suspect blocks, and the next regular block if it is due.</summary>
+    /// <summary>Checks all suspect blocks, some that lack subleaves, and the next regular block if it is due.</summary>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        while (!cancellation.IsCancellationRequested && NextBlock() is { } block)
+        var bytesRead = 0L;
+        while (!cancellation.IsCancellationRequested && NextBlock(buildsSubleaves: bytesRead < SubleafBytesPerRun) is { } block)
         {
             LeafCheckResult? result;
             using (await Scheduler.BeginAsync(WorkClass.Repair, cancellation).ConfigureAwait(false)) result = Check(block);
@@ -45,6 +49,7 @@ internal sealed class LeafScrub(
             }
 
             _failed.Remove(block);
+            bytesRead += result.Value.BytesRead;
             if (!result.Value.WasDoubtful && result.Value.WrongLeaves > 0)
             {
                 WrongLeaves += result.Value.WrongLeaves;
@@ -59,11 +64,12 @@ internal sealed class LeafScrub(
         if (_sinceCheckpoint > 0 && leaves.DoubtfulBlocks == 0) Checkpoint();
     }
 
-    private int? NextBlock()
+    private int? NextBlock(bool buildsSubleaves)
     {
         foreach (var block in _failed.Where(failed => time.GetElapsedTime(failed.Value) > RetryDelay).Select(failed => failed.Key).ToList())
             _failed.Remove(block);
         if (leaves.NextDoubtful(_failed.ContainsKey) is { } doubtful) return doubtful;
+        if (buildsSubleaves && leaves.NextUndivided(_failed.ContainsKey) is { } undivided) return undivided;
         if (time.GetElapsedTime(_lastPassed) < interval / leaves.Shape.Blocks) return null;
         _lastPassed = time.GetTimestamp();
         return leaves.NextInTurn();

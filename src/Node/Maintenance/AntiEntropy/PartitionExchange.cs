@@ -8,10 +8,10 @@ namespace AkkaKv.Node;
 /// network or clock dependencies of its own.
 /// </summary>
 /// <remarks>
-/// <para>The exchange compares the partition's top Merkle tree nodes and descends into those that differ. For differing leaves, it compares
-/// every record's token and hash, page by page. For tokens with different hashes, it fetches the peer's records, merges them, and sends
-/// back what the peer lacks (<see cref="RecordRepair"/>). Records are compared by hash, so two records with equal version vectors but
-/// different siblings count as different.</para>
+/// <para>The exchange compares the partition's top Merkle tree nodes and descends into those that differ, down to the leaves, or to their
+/// <see cref="Subleaves"/> if both nodes have them. There, it compares every record's token and hash, page by page. For tokens with
+/// different hashes, it fetches the peer's records, merges them, and sends back what the peer lacks (<see cref="RecordRepair"/>). Records
+/// are compared by hash, so two records with equal version vectors but different siblings count as different.</para>
 /// <para>Writes continue during an exchange, so the two sides respond at different points in time. The resulting differences cost a few
 /// bytes and are merged like any other.</para>
 /// <para>One size-limited request is in flight at a time. The pending tree nodes lie along one path from the top: at most the children of
@@ -27,6 +27,9 @@ internal sealed class PartitionExchange
 
     /// <summary>Leaves whose records are compared together.</summary>
     private const int LeavesAtOnce = 256;
+
+    /// <summary>Leaves whose subleaves are requested together.</summary>
+    private const int DividedLeavesAtOnce = TreeQuery.MaximumHashes / 2 >> TreeQuery.MaximumSubleafBits;
 
     /// <summary>Entries in a page; their tokens and hashes are 32 KiB.</summary>
     private const int EntriesAtOnce = 2048;
@@ -88,12 +91,14 @@ internal sealed class PartitionExchange
         Push(level, await DifferingAsync(level, [.. top], depth: 0).ConfigureAwait(false));
         while (pending.TryPop(out var next))
         {
-            var limit = next.Level == 0 ? LeavesAtOnce : NodesAtOnce;
+            var isDivided = next.Level == 0 && _local.HasSubleaves;
+            var leafLimit = isDivided ? DividedLeavesAtOnce : LeavesAtOnce;
+            var limit = next.Level == 0 ? leafLimit : NodesAtOnce;
             if (next.Nodes.Length > limit) Push(next.Level, next.Nodes[limit..]);
             var nodes = next.Nodes.Length > limit ? next.Nodes[..limit] : next.Nodes;
             if (next.Level == 0)
             {
-                await (mode == ExchangeMode.Push ? OfferAsync(nodes, isSampled: false) : CompareLeavesAsync(nodes)).ConfigureAwait(false);
+                await (isDivided ? RepairSubleavesAsync(nodes, mode) : RepairAsync(QueryFor(nodes), mode)).ConfigureAwait(false);
                 continue;
             }
 
@@ -149,12 +154,28 @@ internal sealed class PartitionExchange
         return unclear.ToImmutable();
     }
 
-    private async Task CompareLeavesAsync(ImmutableArray<uint> leaves)
+    /// <summary>Repairs the parts of some leaves that differ, at the resolution of the node that divides them less finely.</summary>
+    private async Task RepairSubleavesAsync(ImmutableArray<uint> leaves, ExchangeMode mode)
+    {
+        var query = new TreeQuery(_range, Level: 0, leaves, Depth: 0, IsUpperHalf: false) { SubleafBits = TreeQuery.MaximumSubleafBits };
+        var local = new SubleafHashes(query, await SendLocalAsync<TreeHashes>(query).ConfigureAwait(false));
+        query = query with { SubleafBits = (uint)local.Bits };
+        var remote = new SubleafHashes(query, await SendRemoteAsync<TreeHashes>(query).ConfigureAwait(false));
+        foreach (var subleaves in local.DifferencesFrom(remote).Chunk(LeavesAtOnce))
+            await RepairAsync(QueryFor([.. subleaves]) with { SubleafBits = (uint)remote.Bits }, mode).ConfigureAwait(false);
+    }
+
+    private LeafQuery QueryFor(ImmutableArray<uint> leaves) => new(_range, leaves, FromToken: 0, EntriesAtOnce);
+
+    private Task RepairAsync(LeafQuery leaves, ExchangeMode mode) =>
+        mode == ExchangeMode.Push ? OfferAsync(leaves, isSampled: false) : CompareLeavesAsync(leaves);
+
+    private async Task CompareLeavesAsync(LeafQuery leaves)
     {
         var from = 0UL;
         for (var isEnd = false; !isEnd;)
         {
-            var query = new LeafQuery(_range, leaves, from, EntriesAtOnce);
+            var query = leaves with { FromToken = from };
             var remote = await SendRemoteAsync<LeafEntries>(query).ConfigureAwait(false);
             var local = await SendLocalAsync<LeafEntries>(query).ConfigureAwait(false);
             isEnd = remote.IsEnd && local.IsEnd;
@@ -175,16 +196,17 @@ internal sealed class PartitionExchange
         for (var first = _range.FromLeaf; first < _range.UntilLeaf; first += LeavesAtOnce)
         {
             var count = (int)Math.Min(LeavesAtOnce, _range.UntilLeaf - first);
-            await OfferAsync([.. Enumerable.Range((int)first, count).Select(leaf => (uint)leaf)], isSampled: true).ConfigureAwait(false);
+            var leaves = QueryFor([.. Enumerable.Range((int)first, count).Select(leaf => (uint)leaf)]);
+            await OfferAsync(leaves, isSampled: true).ConfigureAwait(false);
         }
     }
 
     /// <summary>Offers the hashes of this node's records, page by page, and sends the records that the peer asks for.</summary>
-    private async Task OfferAsync(ImmutableArray<uint> leaves, bool isSampled)
+    private async Task OfferAsync(LeafQuery leaves, bool isSampled)
     {
         for (var (from, isEnd) = (0UL, false); !isEnd;)
         {
-            var entries = await SendLocalAsync<LeafEntries>(new LeafQuery(_range, leaves, from, EntriesAtOnce)).ConfigureAwait(false);
+            var entries = await SendLocalAsync<LeafEntries>(leaves with { FromToken = from }).ConfigureAwait(false);
             (from, isEnd) = (entries.NextToken, entries.IsEnd);
             if (entries.Tokens.IsEmpty) continue;
             var wanted = isSampled && await PeerLacksMostAsync(entries).ConfigureAwait(false)

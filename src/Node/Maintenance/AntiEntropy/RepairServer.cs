@@ -56,6 +56,9 @@ internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordW
     public IRegisterSettler? Settler { get; init; }
 
     /// <inheritdoc/>
+    public bool HasSubleaves => tree?.HasSubleaves == true;
+
+    /// <inheritdoc/>
     public PurgeView PurgeOf(RepairRange range)
     {
         var state = Purges.Of(TokenRange.Of(range));
@@ -133,7 +136,10 @@ internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordW
         {
             LeafQuery { Limit: 0 or > LeafQuery.MaximumLimit } query =>
                 $"the entry limit must be from 1 to {LeafQuery.MaximumLimit}, not {query.Limit}",
-            LeafQuery query when query.Leaves.Length > LeafQuery.MaximumLeaves || !IsWithin(query.Leaves, 0, range) =>
+            LeafQuery { SubleafBits: > TreeQuery.MaximumSubleafBits } or TreeQuery { SubleafBits: > TreeQuery.MaximumSubleafBits } =>
+                "too many subleaves",
+            TreeQuery { SubleafBits: > 0, Level: > 0 } => "only leaves have subleaves",
+            LeafQuery query when query.Leaves.Length > LeafQuery.MaximumLeaves || !IsWithin(query.Leaves, 0, DividedRangeOf(query)) =>
                 "too many leaves, or leaves outside the partition",
             RecordQuery query when query.Tokens.Length > RecordQuery.MaximumTokens || query.LimitBytes > RecordQuery.MaximumLimitBytes =>
                 "the request exceeds the size limit",
@@ -147,6 +153,13 @@ internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordW
             EntryOffer offer when offer.Tokens.Length != offer.Hashes.Length => "the token and hash counts differ",
             _ => null,
         };
+    }
+
+    /// <summary>A query's partition, in the units of its list of leaves.</summary>
+    private static RepairRange DividedRangeOf(LeafQuery query)
+    {
+        var (range, bits) = (query.Range, (int)query.SubleafBits);
+        return new RepairRange(range.FromLeaf << bits, range.UntilLeaf << bits, range.LeafBits + query.SubleafBits);
     }
 
     /// <summary>True if the tree nodes are in ascending order and lie entirely within the partition.</summary>
@@ -176,7 +189,7 @@ internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordW
         }
 
         if (query.Depth > Math.Min(TreeQuery.MaximumDepth, query.Level) || query.Level > tree.Shape.TopLevel
-            || query.Nodes.Length > TreeQuery.MaximumHashes / TreeQuery.HashesPerNode((int)query.Depth)
+            || query.Nodes.Length > TreeQuery.MaximumHashes / (TreeQuery.HashesPerNode((int)query.Depth) << (int)query.SubleafBits)
             || !IsWithin(query.Nodes, (int)query.Level, query.Range))
         {
             return new ReplicaRefusal(RefusalReason.NotComparable, "too many tree nodes, or tree nodes outside the partition");
@@ -184,6 +197,7 @@ internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordW
 
         if (!tree.IsWhole(new LeafRange((int)query.Range.FromLeaf, (int)query.Range.UntilLeaf)))
             return new ReplicaRefusal(RefusalReason.TreeNotReady, "the partition's Merkle tree is still being built");
+        if (query.SubleafBits > 0) return SubleafHashes.ToReply(tree.SubleavesOf(query.Nodes, 1 << (int)query.SubleafBits));
         var each = TreeQuery.HashesPerNode((int)query.Depth);
         var hashes = ImmutableArray.CreateBuilder<uint>(query.Nodes.Length * each);
         foreach (var node in query.Nodes)
@@ -215,7 +229,7 @@ internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordW
 
     private (ReplicaReply Reply, long BytesRead) Entries(LeafQuery query)
     {
-        var shape = new LeafShape((int)query.Range.LeafBits);
+        var shape = new LeafShape((int)DividedRangeOf(query).LeafBits);
         var entries = new EntryPage(query.Limit);
         foreach (var leaves in Adjacent(query.Leaves))
         {

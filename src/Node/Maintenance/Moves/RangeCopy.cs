@@ -115,6 +115,8 @@ internal sealed class RangeCopy(
     /// </summary>
     private sealed class ReceivingSide(ILocalSide local) : ILocalSide
     {
+        public bool HasSubleaves => local.HasSubleaves;
+
         public PurgeView PurgeOf(RepairRange range) => local.PurgeOf(range) with { IsOpen = false };
 
         public void AdoptFloor(RepairRange range, RegisterFloor floor) => local.AdoptFloor(range, floor);

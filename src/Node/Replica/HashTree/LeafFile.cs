@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Hashing;
 using System.Runtime.InteropServices;
+using AkkaKv.Protocol;
 using AkkaKv.Storage;
 
 namespace AkkaKv.Node;
@@ -12,7 +13,11 @@ namespace AkkaKv.Node;
 /// <param name="NextCheck">The next block that the periodic check compares with the rows.</param>
 /// <param name="Doubtful">For each block, whether it may be wrong until it is checked.</param>
 /// <param name="Leaves">The hash of each leaf.</param>
-internal sealed record LeafImage(LeafShape Shape, ulong Sequence, int NextCheck, bool[] Doubtful, ulong[] Leaves);
+internal sealed record LeafImage(LeafShape Shape, ulong Sequence, int NextCheck, bool[] Doubtful, ulong[] Leaves)
+{
+    /// <summary>Null if no leaf is divided.</summary>
+    public SubleafImage? Subleaves { get; init; }
+}
 
 /// <summary>
 /// The file <c>leaves</c> in a store's directory. It holds a <see cref="LeafImage"/> and is always replaced as a whole. FORMAT.md describes
@@ -24,6 +29,7 @@ internal static class LeafFile
 
     private const int HeadBytes = 32;
     private const uint Version = 1;
+    private const uint VersionWithSubleaves = 2;
 
     private static ReadOnlySpan<byte> Magic => "AKKAKVLV"u8;
 
@@ -85,7 +91,7 @@ internal static class LeafFile
     }
 
     /// <summary>The size of the longest valid file, in bytes.</summary>
-    private static long Bound(LeafShape shape) => HeadBytes + shape.Blocks + shape.Blocks * 4L + shape.Leaves * 8L + 8;
+    private static long Bound(LeafShape shape) => HeadBytes + shape.Blocks * 5L + shape.Segments + shape.Leaves * 16L + 8;
 
     private static void WriteTo(IWritableFile file, LeafImage image)
     {
@@ -96,7 +102,7 @@ internal static class LeafFile
 
         var head = buffer.GetSpan(HeadBytes)[..HeadBytes];
         Magic.CopyTo(head);
-        BinaryPrimitives.WriteUInt32LittleEndian(head[8..], Version);
+        BinaryPrimitives.WriteUInt32LittleEndian(head[8..], image.Subleaves is null ? Version : VersionWithSubleaves);
         BinaryPrimitives.WriteInt32LittleEndian(head[12..], shape.LeafBits);
         BinaryPrimitives.WriteUInt64LittleEndian(head[16..], image.Sequence);
         BinaryPrimitives.WriteInt32LittleEndian(head[24..], image.NextCheck);
@@ -107,19 +113,29 @@ internal static class LeafFile
         {
             BinaryPrimitives.WriteInt32LittleEndian(buffer.GetSpan(4), block);
             buffer.Advance(4);
-            foreach (var leaf in BlockOf(image, block))
-            {
-                BinaryPrimitives.WriteUInt64LittleEndian(buffer.GetSpan(8), leaf);
-                buffer.Advance(8);
-            }
+            WriteHashes(BlockOf(image, block));
+        }
 
-            if (buffer.WrittenCount >= 64 * 1024) Flush();
+        if (image.Subleaves is { } subleaves)
+        {
+            buffer.Write(subleaves.Bits);
+            WriteHashes(subleaves.Hashes.AsSpan(0, SubleafImage.CountOf(shape, subleaves.Bits)));
         }
 
         Flush();
         Span<byte> end = stackalloc byte[8];
         BinaryPrimitives.WriteUInt64LittleEndian(end, hash.GetCurrentHashAsUInt64());
         file.Append(end);
+
+        void WriteHashes(ReadOnlySpan<ulong> hashes)
+        {
+            foreach (var value in hashes)
+            {
+                BinaryPrimitives.WriteUInt64LittleEndian(buffer.GetSpan(8), value);
+                buffer.Advance(8);
+                if (buffer.WrittenCount >= 64 * 1024) Flush();
+            }
+        }
 
         void Flush()
         {
@@ -137,32 +153,48 @@ internal static class LeafFile
         if (bytes.Length < HeadBytes + shape.Blocks + 8 || !bytes[..8].SequenceEqual(Magic)) return null;
         var content = bytes[..^8];
         if (XxHash3.HashToUInt64(content) != BinaryPrimitives.ReadUInt64LittleEndian(bytes[^8..])) return null;
-        if (BinaryPrimitives.ReadUInt32LittleEndian(content[8..]) != Version) return null;
+        var version = BinaryPrimitives.ReadUInt32LittleEndian(content[8..]);
+        if (version is not (Version or VersionWithSubleaves)) return null;
         if (BinaryPrimitives.ReadInt32LittleEndian(content[12..]) != shape.LeafBits) return null;
         var nextCheck = BinaryPrimitives.ReadInt32LittleEndian(content[24..]);
         var full = BinaryPrimitives.ReadInt32LittleEndian(content[28..]);
         var blockBytes = 4 + shape.BlockLeaves * 8;
         var rest = content[HeadBytes..];
-        if (nextCheck < 0 || nextCheck >= shape.Blocks || full < 0 || rest.Length != shape.Blocks + full * (long)blockBytes) return null;
+        if (nextCheck < 0 || nextCheck >= shape.Blocks || full < 0 || rest.Length < shape.Blocks + full * (long)blockBytes) return null;
+        var tail = rest[(shape.Blocks + full * blockBytes)..];
+        var subleaves = version == VersionWithSubleaves ? ParseSubleaves(tail, shape) : null;
+        if (subleaves is null && (version == VersionWithSubleaves || !tail.IsEmpty)) return null;
 
         var doubtful = new bool[shape.Blocks];
         for (var block = 0; block < doubtful.Length; block++) doubtful[block] = rest[block] != 0;
-        rest = rest[shape.Blocks..];
+        rest = rest[shape.Blocks..^tail.Length];
         var leaves = new ulong[shape.Leaves];
         for (; !rest.IsEmpty; rest = rest[blockBytes..])
         {
             var block = BinaryPrimitives.ReadInt32LittleEndian(rest);
             if (block < 0 || block >= shape.Blocks) return null;
-            var target = leaves.AsSpan(block * shape.BlockLeaves, shape.BlockLeaves);
-            if (BitConverter.IsLittleEndian)
-            {
-                MemoryMarshal.Cast<byte, ulong>(rest.Slice(4, blockBytes - 4)).CopyTo(target);
-                continue;
-            }
-
-            for (var leaf = 0; leaf < target.Length; leaf++) target[leaf] = BinaryPrimitives.ReadUInt64LittleEndian(rest[(4 + leaf * 8)..]);
+            ReadHashes(rest[4..blockBytes], leaves.AsSpan(block * shape.BlockLeaves, shape.BlockLeaves));
         }
 
-        return new LeafImage(shape, BinaryPrimitives.ReadUInt64LittleEndian(content[16..]), nextCheck, doubtful, leaves);
+        var sequence = BinaryPrimitives.ReadUInt64LittleEndian(content[16..]);
+        return new LeafImage(shape, sequence, nextCheck, doubtful, leaves) { Subleaves = subleaves };
+    }
+
+    private static SubleafImage? ParseSubleaves(ReadOnlySpan<byte> bytes, LeafShape shape)
+    {
+        if (bytes.Length < shape.Segments) return null;
+        var bits = bytes[..shape.Segments];
+        if (bits.ContainsAnyExceptInRange((byte)0, (byte)TreeQuery.MaximumSubleafBits)) return null;
+        var count = SubleafImage.CountOf(shape, bits);
+        if (count > shape.Leaves || bytes.Length != bits.Length + count * 8) return null;
+        var hashes = new ulong[count];
+        ReadHashes(bytes[bits.Length..], hashes);
+        return new SubleafImage(bits.ToArray(), hashes);
+    }
+
+    private static void ReadHashes(ReadOnlySpan<byte> bytes, Span<ulong> hashes)
+    {
+        bytes.CopyTo(MemoryMarshal.AsBytes(hashes));
+        if (!BitConverter.IsLittleEndian) BinaryPrimitives.ReverseEndianness(hashes, hashes);
     }
 }

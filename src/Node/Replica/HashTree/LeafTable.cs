@@ -16,10 +16,11 @@ namespace AkkaKv.Node;
 /// <para>Drops and ingestions are frequent during partition moves, so they do not rewrite the leaves' file. They first add their blocks to
 /// a small list (<see cref="DirtyBlocksFile"/>), and those blocks are doubtful after a restart unless the leaves were saved since. An
 /// ingestion then updates the leaves in memory, so its rows are read again only after a crash.</para>
+/// <para>The <see cref="Subleaves"/> change and are saved together with the leaves.</para>
 /// <para>The store's log thread updates the leaves, not the storage actor, because only on that thread do the leaves always match exactly
 /// one sequence number.</para>
 /// <para>Thread-safe. The lock is held while a batch's changes are applied, and while the leaves are copied (8 MiB, 1 to 3 ms) for each
-/// memtable flush.</para>
+/// memtable flush. Subleaves can double that.</para>
 /// </remarks>
 internal sealed class LeafTable : INoteKeeper
 {
@@ -31,7 +32,8 @@ internal sealed class LeafTable : INoteKeeper
     private readonly Lock _gate = new();
     private readonly Lock _saveLock = new();
 
-    private readonly List<(uint Slice, ulong Delta)> _deltas = [];
+    private readonly List<LeafDelta> _deltas = [];
+    private readonly Subleaves _subleaves;
     private readonly bool[] _changed;
 
     /// <summary>The number of ingestions that are being committed in each block.</summary>
@@ -64,6 +66,7 @@ internal sealed class LeafTable : INoteKeeper
         _directory = directory;
         Shape = shape;
         _leaves = new ulong[shape.Leaves];
+        _subleaves = new Subleaves(shape);
         _doubtful = new bool[shape.Blocks];
         _changed = new bool[shape.Blocks];
         _ingestions = new int[shape.Blocks];
@@ -83,6 +86,26 @@ internal sealed class LeafTable : INoteKeeper
         {
             lock (_gate) return _doubtful.Count(isDoubtful => isDoubtful);
         }
+    }
+
+    public int SubleafCount
+    {
+        get
+        {
+            lock (_gate) return _subleaves.Count;
+        }
+    }
+
+    /// <inheritdoc cref="Subleaves.Use"/>
+    public void Use(SubleafPlan plan)
+    {
+        lock (_gate) _subleaves.Use(plan);
+    }
+
+    /// <inheritdoc cref="Subleaves.Of"/>
+    public ulong[] SubleavesOf(int leaf)
+    {
+        lock (_gate) return _subleaves.Of(leaf, _leaves[leaf]);
     }
 
     /// <summary>True if a block may be wrong until it is checked, or until an ingestion has ended.</summary>
@@ -140,11 +163,10 @@ internal sealed class LeafTable : INoteKeeper
             Sequence = lastSequence;
             // A newer release wrote this note in an unknown format. The rows are correct, so the leaves can be rebuilt from them.
             if (!LeafDeltas.TryRead(note, _deltas)) DoubtAll();
-            foreach (var (slice, delta) in _deltas)
+            foreach (var delta in _deltas)
             {
-                var leaf = Shape.LeafOf(slice);
-                _watch?.Add(lastSequence, leaf, delta);
-                Change(leaf, delta);
+                _watch?.Add(lastSequence, delta);
+                Change(delta);
             }
         }
     }
@@ -172,7 +194,8 @@ internal sealed class LeafTable : INoteKeeper
                 var copy = ArrayPool<ulong>.Shared.Rent(_leaves.Length);
                 _leaves.CopyTo(copy, 0);
                 bool[] doubtful = [.. _doubtful.Select((isDoubtful, block) => isDoubtful || _ingestions[block] > 0)];
-                image = new LeafImage(Shape, Sequence, _nextCheck, doubtful, copy);
+                var subleaves = _subleaves.Count == 0 ? null : _subleaves.CopyTo(ArrayPool<ulong>.Shared.Rent(_leaves.Length));
+                image = new LeafImage(Shape, Sequence, _nextCheck, doubtful, copy) { Subleaves = subleaves };
                 (_isSaved, _ingestedBytes) = (true, 0);
                 _wasSavedDuringIngestion = _ingestions.AsSpan().ContainsAnyExcept(0);
             }
@@ -193,6 +216,7 @@ internal sealed class LeafTable : INoteKeeper
             finally
             {
                 ArrayPool<ulong>.Shared.Return(image.Leaves);
+                if (image.Subleaves is not null) ArrayPool<ulong>.Shared.Return(image.Subleaves.Hashes);
             }
         }
     }
@@ -245,13 +269,13 @@ internal sealed class LeafTable : INoteKeeper
 
     /// <summary>Adds the rows of a committed ingestion. Occasionally saves the leaves on the calling thread.</summary>
     /// <param name="tokens">The range passed to <see cref="Ingesting"/>.</param>
-    /// <param name="deltas">The hashes of the rows that became visible, by leaf.</param>
+    /// <param name="deltas">The hashes of the rows that became visible.</param>
     /// <param name="bytes">The size of the rows.</param>
-    public void Ingested(TokenRange tokens, IEnumerable<(int Leaf, ulong Delta)> deltas, long bytes)
+    public void Ingested(TokenRange tokens, IEnumerable<LeafDelta> deltas, long bytes)
     {
         lock (_gate)
         {
-            foreach (var (leaf, delta) in deltas) Change(leaf, delta);
+            foreach (var delta in deltas) Change(delta);
             EndIngestion(tokens, isDoubtful: false);
             _ingestedBytes += bytes;
             if (_ingestedBytes < UnsavedIngestionBytes) return;
@@ -293,6 +317,12 @@ internal sealed class LeafTable : INoteKeeper
         }
     }
 
+    /// <summary>The first block that lacks planned subleaves, can be checked now and is not skipped. Null if there is none.</summary>
+    public int? NextUndivided(Func<int, bool> isSkipped)
+    {
+        lock (_gate) return _isDropping ? null : _subleaves.NextMissing(block => _ingestions[block] > 0 || isSkipped(block));
+    }
+
     /// <summary>The next block for the periodic check. The order is cyclic and continues after a restart.</summary>
     public int NextInTurn()
     {
@@ -314,37 +344,43 @@ internal sealed class LeafTable : INoteKeeper
         {
             if (_isDropping || _ingestions[block] > 0) return null;
             var leaves = _leaves.AsSpan(block * Shape.BlockLeaves, Shape.BlockLeaves).ToArray();
-            return _watch = new LeafWatch(block, block * Shape.BlockLeaves, Sequence, leaves);
+            return _watch = new LeafWatch(Shape, block, Sequence, leaves, _subleaves.PlannedBitsOf(block));
         }
     }
 
-    /// <summary>
-    /// Returns a watched block's leaves as of a sequence number, and stops recording changes. Returns null if the watch was canceled.
-    /// </summary>
+    /// <summary>Tells a watch from which snapshot the rows are read. Returns false if the watch was canceled.</summary>
     /// <param name="watch">The watch.</param>
     /// <param name="sequence">The sequence number of the last row to include; not below <see cref="LeafWatch.Sequence"/>.</param>
-    public ulong[]? At(LeafWatch watch, ulong sequence)
+    public bool TryUseSnapshot(LeafWatch watch, ulong sequence)
     {
-        lock (_gate) return _watch == watch ? watch.At(sequence) : null;
+        lock (_gate)
+        {
+            if (_watch != watch) return false;
+            watch.UseSnapshot(sequence);
+            return true;
+        }
     }
 
-    /// <summary>Applies the differences that a check found to a watched block, and clears its doubtful mark.</summary>
+    /// <summary>Corrects a watched block whose rows have been added, replaces its subleaves, and clears its doubtful mark.</summary>
     /// <returns>The number of leaves that were wrong; null if the watch was canceled, in which case nothing changes.</returns>
-    public int? Correct(LeafWatch watch, ReadOnlySpan<ulong> off)
+    public int? Correct(LeafWatch watch)
     {
         lock (_gate)
         {
             if (_watch != watch) return null;
             _watch = null;
             var wrong = 0;
-            for (var i = 0; i < off.Length; i++)
+            var errors = watch.Errors;
+            for (var i = 0; i < errors.Length; i++)
             {
-                if (off[i] == 0) continue;
+                if (errors[i] == 0) continue;
                 wrong++;
-                Change(watch.FirstLeaf + i, off[i]);
+                Change(watch.Leaves.From + i, errors[i]);
             }
 
-            if (wrong > 0 || _doubtful[watch.Block]) _isSaved = false;
+            var subleaves = watch.CurrentSubleaves();
+            if (subleaves.Length > 0) _subleaves.Replace(watch.Block, subleaves);
+            if (wrong > 0 || subleaves.Length > 0 || _doubtful[watch.Block]) _isSaved = false;
             _doubtful[watch.Block] = false;
             return wrong;
         }
@@ -357,6 +393,12 @@ internal sealed class LeafTable : INoteKeeper
         {
             if (_watch == watch) _watch = null;
         }
+    }
+
+    private void Change(LeafDelta delta)
+    {
+        Change(Shape.LeafOf(delta.Token), delta.Hash);
+        if (delta.SelectsSubleaf) _subleaves.Change(delta.Token, delta.Hash);
     }
 
     private void Change(int leaf, ulong delta)
@@ -379,6 +421,7 @@ internal sealed class LeafTable : INoteKeeper
 
         (_leaves, _nextCheck) = (image.Leaves, image.NextCheck);
         _doubtful = [.. image.Doubtful.Zip(_listed, (isDoubtful, isListed) => isDoubtful || isListed)];
+        if (image.Subleaves is not null) _subleaves.Load(image.Subleaves);
         Array.Fill(_changed, true);
         Sequence = _savedSequence = image.Sequence;
         _isSaved = !_listed.Contains(true);
@@ -429,43 +472,5 @@ internal sealed class LeafTable : INoteKeeper
         Span<byte> token = stackalloc byte[RowKey.TokenBytes];
         rowKey[..Math.Min(rowKey.Length, token.Length)].CopyTo(token);
         return RowKey.TokenOf(token);
-    }
-}
-
-/// <summary>
-/// A snapshot of a block's leaves, plus the changes made since. <see cref="LeafTable"/> calls its methods only under its own lock.
-/// </summary>
-/// <param name="block">The block.</param>
-/// <param name="firstLeaf">The first leaf of the block.</param>
-/// <param name="sequence">The snapshot's sequence number.</param>
-/// <param name="leaves">The leaves of the block.</param>
-internal sealed class LeafWatch(int block, int firstLeaf, ulong sequence, ulong[] leaves)
-{
-    private List<(ulong Sequence, int Leaf, ulong Delta)>? _changes = [];
-
-    public int Block { get; } = block;
-
-    /// <summary>The first leaf of the block.</summary>
-    public int FirstLeaf { get; } = firstLeaf;
-
-    /// <summary>The sequence number after which changes are recorded.</summary>
-    public ulong Sequence { get; } = sequence;
-
-    /// <summary>Records a change to a leaf.</summary>
-    public void Add(ulong sequence, int leaf, ulong delta)
-    {
-        if (leaf >= FirstLeaf && leaf < FirstLeaf + leaves.Length) _changes?.Add((sequence, leaf, delta));
-    }
-
-    /// <summary>Returns the leaves as of a sequence number, and stops recording changes.</summary>
-    public ulong[] At(ulong sequence)
-    {
-        foreach (var change in _changes ?? [])
-        {
-            if (change.Sequence <= sequence) leaves[change.Leaf - FirstLeaf] ^= change.Delta;
-        }
-
-        _changes = null;
-        return leaves;
     }
 }

@@ -25,6 +25,27 @@ internal sealed class MerkleTree(ImmutableArray<LeafTable> stores)
     /// <summary>How the token space is divided into leaves.</summary>
     public LeafShape Shape { get; } = stores[0].Shape;
 
+    /// <summary>False if no leaf is divided, because some store has no subleaves.</summary>
+    public bool HasSubleaves => stores.All(store => store.SubleafCount > 0);
+
+    /// <summary>The subleaves of some leaves, in order. All are divided as finely as the coarsest, which may be not at all.</summary>
+    /// <param name="leaves">The leaves.</param>
+    /// <param name="limit">The most subleaves to return for each leaf, a power of two.</param>
+    public ulong[] SubleavesOf(ImmutableArray<uint> leaves, int limit)
+    {
+        var parts = leaves.Index().SelectMany(leaf => stores.Select(store => (leaf.Index, Hashes: store.SubleavesOf((int)leaf.Item))))
+            .ToList();
+        var each = parts.Select(part => part.Hashes.Length).Append(limit).Min();
+        var sums = new ulong[leaves.Length * each];
+        foreach (var (index, hashes) in parts)
+        {
+            var folded = Subleaves.Fold(hashes, each);
+            for (var subleaf = 0; subleaf < each; subleaf++) sums[index * each + subleaf] ^= folded[subleaf];
+        }
+
+        return sums;
+    }
+
     /// <summary>True if all leaves in a range are known to be correct. False while any of them is waiting to be rebuilt.</summary>
     public bool IsWhole(LeafRange range)
     {

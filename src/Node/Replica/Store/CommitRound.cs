@@ -50,6 +50,13 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
     /// <summary>True if the changes to the key index may include expiry times.</summary>
     public bool NotesExpiry { get; set; }
 
+    /// <inheritdoc cref="LeafDeltas.SelectsSubleaves"/>
+    public bool NotesSubleaves
+    {
+        get => _leaves?.SelectsSubleaves == true;
+        set => _leaves?.SelectsSubleaves = value;
+    }
+
     /// <summary>The rows whose further writes are parked until this round has ended.</summary>
     public List<RowId> DeferredRows { get; } = [];
 

@@ -68,6 +68,7 @@ internal sealed class RoundWriter(
         _committing = before;
         round.LogsDeltas = IsEnabled(GatedFeature.SiblingDeltas);
         round.NotesExpiry = IsEnabled(GatedFeature.IndexedExpiry);
+        round.NotesSubleaves = IsEnabled(GatedFeature.Subleaves);
         while (!round.IsFull && TakeGroup(round))
         {
             LookUpNew(round);

@@ -126,6 +126,8 @@ public sealed class PartitionPullTests
 
     private sealed class Here : ILocalSide, IRegisterSettler, IBulkLoader
     {
+        public bool HasSubleaves => false;
+
         public RegisterFloor Floor { get; private set; }
 
         public List<string> Settled { get; } = [];

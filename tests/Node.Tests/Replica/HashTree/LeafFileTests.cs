@@ -34,17 +34,51 @@ public sealed class LeafFileTests
         deltas.Add(RowKey.Of("other"u8), Version(1).Hash("other"u8), Version(2).Hash("other"u8));
         Check("leaf-note-v1", deltas.Note.ToArray());
 
-        var read = new List<(uint Slice, ulong Delta)>();
+        var read = new List<LeafDelta>();
         Assert.True(LeafDeltas.TryRead(deltas.Note.Span, read));
         Assert.Equal(
             [
-                ((uint)(Token.Of("name"u8).Value >> 44), Version(1).Hash("name"u8)),
-                ((uint)(Token.Of("other"u8).Value >> 44), Version(1).Hash("other"u8) ^ Version(2).Hash("other"u8)),
+                new(Prefix("name"u8, 20), Version(1).Hash("name"u8), SelectsSubleaf: false),
+                new LeafDelta(Prefix("other"u8, 20), Version(1).Hash("other"u8) ^ Version(2).Hash("other"u8), SelectsSubleaf: false),
             ],
             read);
         Assert.False(LeafDeltas.TryRead(deltas.Note.Span[..^1], read));
         Assert.False(LeafDeltas.TryRead([2], read));
         Assert.Empty(read);
+    }
+
+    [Fact]
+    public void Note_with_long_slices_should_match_the_golden_file()
+    {
+        var deltas = new LeafDeltas { SelectsSubleaves = true };
+        deltas.Add(RowKey.Of("name"u8), 0, 5);
+        // A note keeps the format in which it began.
+        deltas.SelectsSubleaves = false;
+        deltas.Add(RowKey.Of("other"u8), 1, 2);
+        Check("leaf-note-v3", deltas.Note.ToArray());
+
+        var read = new List<LeafDelta>();
+        Assert.True(LeafDeltas.TryRead(deltas.Note.Span, read));
+        Assert.Equal([new LeafDelta(Prefix("name"u8, 32), 5), new LeafDelta(Prefix("other"u8, 32), 3)], read);
+        Assert.False(LeafDeltas.TryRead(deltas.Note.Span[..^1], read));
+    }
+
+    [Fact]
+    public void File_with_subleaves_should_match_the_golden_file()
+    {
+        var files = Disk();
+        var bits = new byte[16];
+        (bits[2], bits[15]) = (1, 2);
+        var leaves = new ulong[16];
+        (leaves[2], leaves[15]) = (3, 60);
+        var subleaves = new SubleafImage(bits, [1, 2, 4, 8, 16, 32]);
+        LeafFile.Write(files, Directory, new LeafImage(new LeafShape(4), 42, 0, [false], leaves) { Subleaves = subleaves });
+        Check("leaves-v2", files.Peek(FilePath));
+
+        var read = LeafFile.Read(files, Directory, new LeafShape(4))!;
+        Assert.Equal(leaves, read.Leaves);
+        Assert.Equal(bits, read.Subleaves!.Bits);
+        Assert.Equal(subleaves.Hashes, read.Subleaves.Hashes);
     }
 
     [Fact]
@@ -76,6 +110,8 @@ public sealed class LeafFileTests
         Assert.Null(LeafFile.Read(files, Directory, new LeafShape(8)));
         Assert.Null(LeafFile.Read(files, "/elsewhere", Image().Shape));
     }
+
+    private static Token Prefix(ReadOnlySpan<byte> key, int bits) => new(Token.Of(key).Value & ~(ulong.MaxValue >> bits));
 
     private static FaultInjectionFileSystem Disk()
     {

@@ -13,6 +13,7 @@ internal sealed class LeafStore : IAsyncDisposable
     public const string Directory = "/store";
 
     private readonly LeafDeltas _deltas = new();
+    private readonly Random _random = new(1);
     private ulong _writes;
 
     private LeafStore(LeafTable leaves, LsmStore store)
@@ -27,6 +28,12 @@ internal sealed class LeafStore : IAsyncDisposable
 
     public LsmStore Store { get; }
 
+    /// <summary>False to write the notes of earlier releases, which do not update subleaves.</summary>
+    public bool NotesSubleaves { get; set; } = true;
+
+    /// <summary>The size of the values, which are incompressible.</summary>
+    public int ValueBytes { get; set; }
+
     public static LeafStore Open(IFileSystem files, StorageOptions? options = null)
     {
         var leaves = new LeafTable(files, Directory, Shape);
@@ -38,6 +45,7 @@ internal sealed class LeafStore : IAsyncDisposable
     {
         var batch = new WriteBatch();
         _deltas.Clear();
+        _deltas.SelectsSubleaves = NotesSubleaves;
         foreach (var key in keys.Select(Encoding.UTF8.GetBytes).DistinctBy(Convert.ToHexString))
         {
             var rowKey = RowKey.Of(key);
@@ -48,6 +56,7 @@ internal sealed class LeafStore : IAsyncDisposable
                 Dot = new Dot(actor, (held?.Vector.CounterOf(actor) ?? 0) + 1),
                 WriteId = new WriteId(Guid.Empty, ++_writes),
                 Timestamp = new HybridTimestamp(_writes),
+                Value = NextValue(),
             });
             batch.Put(rowKey, RecordCodec.Encode(record));
             _deltas.Add(rowKey, held?.Hash(RowKey.KeyOf(rowKey).Span) ?? 0, record.Hash(RowKey.KeyOf(rowKey).Span));
@@ -55,6 +64,15 @@ internal sealed class LeafStore : IAsyncDisposable
 
         batch.Note = _deltas.Note.ToArray();
         await Store.CommitAsync(batch);
+    }
+
+    /// <summary>Builds the subleaves of a plan with the background scrub.</summary>
+    public Task DivideAsync(SubleafPlan plan)
+    {
+        Leaves.Use(plan);
+        var time = TimeProvider.System;
+        var unlimited = new ByteRateLimiter(long.MaxValue, time);
+        return new LeafScrub(Leaves, Store, unlimited, NodeMeters.Unobserved, time, TimeSpan.FromDays(14)).RunAsync(default);
     }
 
     /// <summary>The incrementally maintained leaves.</summary>
@@ -65,12 +83,13 @@ internal sealed class LeafStore : IAsyncDisposable
         return leaves;
     }
 
-    /// <summary>The leaves computed from the rows.</summary>
-    public ulong[] Rescan()
+    /// <summary>The leaves, or their subleaves, computed from the rows.</summary>
+    public ulong[] Rescan(int subleafBits = 0)
     {
-        var leaves = new ulong[Shape.Leaves];
+        var shape = Shape.Divided(subleafBits);
+        var leaves = new ulong[shape.Leaves];
         foreach (var row in Store.Scan(default, default))
-            leaves[Shape.LeafOf(RowKey.TokenOf(row.Key.Span))] ^= RecordCodec.Decode(row.Value).Hash(RowKey.KeyOf(row.Key).Span);
+            leaves[shape.LeafOf(RowKey.TokenOf(row.Key.Span))] ^= RecordCodec.Decode(row.Value).Hash(RowKey.KeyOf(row.Key).Span);
         return leaves;
     }
 
@@ -86,4 +105,11 @@ internal sealed class LeafStore : IAsyncDisposable
     }
 
     public ValueTask DisposeAsync() => Store.DisposeAsync();
+
+    private byte[] NextValue()
+    {
+        var value = new byte[ValueBytes];
+        _random.NextBytes(value);
+        return value;
+    }
 }

@@ -30,8 +30,11 @@ internal sealed class TableLoad(IngestionTarget target, TokenRange range, long r
     private readonly TokenMap<PurgeState> _purgesAtStart = target.Merge.Purges.Current;
     private readonly List<(byte[] RowKey, byte[] Record, ulong Hash, KeyLifetime Lifetime)> _buffered = [];
 
-    /// <summary>The changes to the leaves. Rows arrive in token order, so there is about one entry per leaf.</summary>
-    private readonly List<(int Leaf, ulong Delta)> _leafDeltas = [];
+    /// <summary>The changes to the leaves. Rows arrive in token order, so there is about one entry per leaf or subleaf.</summary>
+    private readonly List<LeafDelta> _leafDeltas = [];
+
+    /// <summary>Subleaves can become finer before the commit, so their changes are kept at the finest resolution.</summary>
+    private readonly int _subleafBits = target.Leaves?.SubleafCount > 0 ? TreeQuery.MaximumSubleafBits : 0;
 
     private readonly BulkKeys _keys = new();
     private IIngestion? _ingestion;
@@ -152,8 +155,11 @@ internal sealed class TableLoad(IngestionTarget target, TokenRange range, long r
     /// <summary>Adds a record's hash to its leaf, or removes it again. A leaf is an XOR of hashes, so both are the same.</summary>
     private void ToggleInLeaves(ReadOnlySpan<byte> rowKey, ulong hash)
     {
-        if (target.Leaves?.Shape.LeafOf(RowKey.TokenOf(rowKey)) is not { } leaf) return;
-        if (_leafDeltas.Count > 0 && _leafDeltas[^1].Leaf == leaf) CollectionsMarshal.AsSpan(_leafDeltas)[^1].Delta ^= hash;
-        else _leafDeltas.Add((leaf, hash));
+        if (target.Leaves?.Shape.Divided(_subleafBits) is not { } shape) return;
+        var token = RowKey.TokenOf(rowKey);
+        if (_leafDeltas.Count == 0 || shape.LeafOf(_leafDeltas[^1].Token) != shape.LeafOf(token))
+            _leafDeltas.Add(new LeafDelta(token, Hash: 0, SelectsSubleaf: _subleafBits > 0));
+        ref var last = ref CollectionsMarshal.AsSpan(_leafDeltas)[^1];
+        last = last with { Hash = last.Hash ^ hash };
     }
 }
