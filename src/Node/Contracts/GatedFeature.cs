@@ -55,6 +55,9 @@ internal sealed record GatedFeature(string Name, NodeFeature Level, string Descr
     public static GatedFeature Subleaves { get; } =
         Add("subleaves", NodeFeature.Version050, "Finer Merkle trees, with which repair reads less in large clusters");
 
+    public static GatedFeature RotatingMaintenance { get; } =
+        Add("rotating-maintenance", NodeFeature.Version050, "Spreading the leaders of purges over the data centers");
+
     public static IReadOnlyList<GatedFeature> All => Registered;
 
     /// <summary>The error message for a request that needs this feature too early.</summary>

@@ -232,7 +232,7 @@ internal sealed class RepairJobActor : ReceivePersistentActor, IWithTimers
     private void Purge(Ring ring)
     {
         if (_inFlight is not null || _job is not { IsPaused: false, Purge: { } run }) return;
-        var owners = ring.OwnersOf(_job.Partition);
+        var owners = MaintenanceOrder.Of(ring, _job.Partition);
         if (owners.FirstOrDefault(owner => _peers.IsReachable(owner.ReplicaId)) is not { } owner)
         {
             Fail("an owner to be reachable");

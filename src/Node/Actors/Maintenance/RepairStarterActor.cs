@@ -6,7 +6,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Starts this node's shard region for repair jobs, and schedules the first round of every partition whose first owner is this node
+/// Starts this node's shard region for repair jobs, and schedules the first round of every partition that this node leads
 /// (<see cref="FirstRounds"/>). Cluster sharding starts a job on its first message, and restarts it wherever its shard moves.
 /// </summary>
 /// <remarks>

@@ -3,7 +3,7 @@ using AkkaKv.Storage;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Purges the partitions whose first owner is this node when their tombstones and expired records have accumulated
+/// Purges the partitions that this node leads when their tombstones and expired records have accumulated
 /// (<see cref="PurgeSchedule"/>). It needs no singleton or journal, and keeps no durable state. Allows one caller at a time.
 /// </summary>
 internal sealed class PurgeScheduler(
@@ -20,7 +20,7 @@ internal sealed class PurgeScheduler(
 
     /// <summary>The partitions that a node purges.</summary>
     public static List<int> PartitionsLedBy(NodeContext node, Ring ring) =>
-        [.. Enumerable.Range(0, ring.Document.Partitions.Length).Where(partition => ring.OwnerIdsOf(partition)[0] == node.Self)];
+        [.. MaintenanceOrder.PartitionsLedBy(ring, node.Self)];
 
     /// <summary>Runs the purges that are due, one after the other. Reads from disk on the calling thread.</summary>
     public async Task RunDueAsync(CancellationToken cancellation)
