@@ -34,6 +34,7 @@ internal sealed class BackupCleanup(IBackupSource source, BackupRepository repos
     {
         held.EnsureHeld();
         await repository.DeleteCheckpointAsync(cancellation);
+        await (await WorkerFiles.ListAsync(repository, cancellation)).DeleteAsync(held, cancellation);
         var expired = keep is { } count ? await FindExpiredAsync(latest, count, cancellation) : [];
         foreach (var id in expired)
         {

@@ -21,6 +21,13 @@ internal sealed record ClusterMetadata(DateTimeOffset Time, byte[] EncodedRing, 
 
     /// <summary>The scope of a backup that begins now; null for a complete backup.</summary>
     public LocalScope? Local { get; init; }
+
+    /// <exception cref="CliException">The node belongs to another cluster.</exception>
+    public void RequireId(Guid clusterId)
+    {
+        if (Ring.ClusterId == clusterId) return;
+        throw new CliException(ExitCode.Failed, "A server belongs to another cluster.", "Use one cluster's servers.", "WrongCluster");
+    }
 }
 
 /// <summary>The cluster as a backup sees it. Failures throw <see cref="CliException"/>. Thread-safe.</summary>
@@ -54,6 +61,11 @@ internal interface IBackupSource
     /// <summary>Returns an <see cref="ExportedHashes"/> with at most that many nodes; null if the node runs an earlier release.</summary>
     Task<ReadOnlyMemory<byte>?> TryExportHashesAsync(
         BackupManifest backup, ulong first, ulong last, int nodes, CancellationToken cancellation);
+
+    /// <summary>Like <see cref="TryExportChangesAsync"/>, but needs no quorum, and begins with an <see cref="ExportGap"/>.</summary>
+    /// <remarks>If <paramref name="isUnconfirmed"/> is true, it needs neither majorities nor the snapshot.</remarks>
+    Task<ReadOnlyMemory<byte>?> TryExportPartialAsync(
+        BackupManifest backup, TokenSpan range, ReadOnlyMemory<byte> known, bool isUnconfirmed, CancellationToken cancellation);
 
     /// <summary>Returns the cluster's latest restore.</summary>
     Task<RestoreResponse> ReadRestoreAsync(CancellationToken cancellation);
@@ -157,8 +169,15 @@ internal sealed class BackupClient(KvClient client, TimeSpan timeout) : IBackupS
         BackupManifest backup, ulong first, ulong last, int nodes, CancellationToken cancellation) =>
         TrySendExportAsync(Post("hashes", $"{RangeQueryOf(backup, first, last)}&nodes={nodes}"), known: default, cancellation);
 
-    private static string RangeQueryOf(BackupManifest backup, ulong first, ulong last) =>
-        string.Create(CultureInfo.InvariantCulture, $"{QueryOf(backup)}&first={first}&last={last}");
+    public Task<ReadOnlyMemory<byte>?> TryExportPartialAsync(
+        BackupManifest backup, TokenSpan range, ReadOnlyMemory<byte> known, bool isUnconfirmed, CancellationToken cancellation)
+    {
+        var query = $"{RangeQueryOf(backup, range.First, range.Last)}&unconfirmed={(isUnconfirmed ? "true" : "false")}";
+        return TrySendExportAsync(Post("partial", query), known, cancellation);
+    }
+
+    private static string RangeQueryOf(BackupManifest backup, ulong first, ulong last) => string.Create(
+        CultureInfo.InvariantCulture, $"{QueryOf(backup)}&backup={backup.Id}-{backup.StartedAt.UtcTicks}&first={first}&last={last}");
 
     private async Task<ReadOnlyMemory<byte>?> TrySendExportAsync(
         KvRequest request, ReadOnlyMemory<byte> known, CancellationToken cancellation)

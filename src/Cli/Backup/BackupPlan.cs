@@ -11,6 +11,9 @@ internal sealed record BackupPlan(BackupManifest Checkpoint, BackupParent? Paren
     /// <summary>A backup that was interrupted longer ago is abandoned, so that a daily job does not finish yesterday's backup.</summary>
     public static readonly TimeSpan ResumeWindow = TimeSpan.FromHours(6);
 
+    /// <summary>The tokens that this process downloads.</summary>
+    public TokenSpan Span { get; init; } = TokenSpan.All;
+
     /// <summary>Chooses the plan. The caller must hold the target's lock.</summary>
     /// <param name="repository">The target.</param>
     /// <param name="cluster">The cluster.</param>
@@ -26,59 +29,72 @@ internal sealed record BackupPlan(BackupManifest Checkpoint, BackupParent? Paren
     {
         var ids = await repository.ListIdsAsync(cancellation);
         await repository.CheckKeyAsync(ids, cancellation);
-        var checkpoint = cluster.Local is null && await repository.ReadCheckpointAsync(cancellation) is { } found
-            && found.ClusterId == cluster.Ring.ClusterId
-            && found.DecodeRing().Generation == cluster.Ring.Generation
-            && now - found.CheckpointedAt <= ResumeWindow
-            // Start over if that makes a partial backup complete.
-            && (RestoreOverlap.ReasonOf(found, cluster.Restore) is null || RestoreOverlap.ReasonOf(cluster.Restore) is not null)
-            && ids.All(id => BackupId.Order.Compare(id, found.Id) < 0)
-                ? found
-                : null;
+        var checkpoint = cluster.Local is null ? await repository.ReadCheckpointAsync(cancellation) : null;
+        if (checkpoint is not null && !(CanContinue(checkpoint, cluster, ids) && IsWorthResuming(checkpoint, cluster, now)))
+            checkpoint = null;
         var parent = isFull ? null : await BackupParent.FindAsync(repository, ids, cluster, keep, scrubBytes, warn, cancellation);
         // Resuming would give up the parent's hashes too, and so read all of the remaining data.
         if (checkpoint is { ParentId: not null } && !HasValidHashes(checkpoint, cluster) && HasValidHashes(parent?.Previous, cluster))
             checkpoint = null;
         if (checkpoint is not null && checkpoint.ParentId == parent?.Chain.Manifest.Id)
-        {
-            var intact = await checkpoint.Segments.ToAsyncEnumerable()
-                .Where((segment, token) => IsIntactAsync(repository, checkpoint.Id, segment, token))
-                .ToListAsync(cancellation);
-            checkpoint = checkpoint with { Segments = intact, HashEpoch = HashEpochAfter(checkpoint, cluster) };
-            return new BackupPlan(checkpoint, parent, IsResumed: true);
-        }
+            return await ResumeAsync(repository, checkpoint, parent, cluster, cancellation);
 
         if (checkpoint is { ParentId: null })
             warn($"The unfinished full backup {checkpoint.Id} is discarded, because this run does not have --full.");
-        return Begin(BackupId.After(ids, cluster.Time), cluster.Ring.ClusterId, parent, cluster);
+        return After(ids, parent, cluster);
     }
+
+    /// <summary>A new backup that follows those in a target.</summary>
+    public static BackupPlan After(IReadOnlyList<string> ids, BackupParent? parent, ClusterMetadata cluster) =>
+        Begin(BackupId.After(ids, cluster.Time), cluster.Ring.ClusterId, parent, cluster);
+
+    /// <summary>Continues an unfinished backup from those of its segments that are intact.</summary>
+    public static async Task<BackupPlan> ResumeAsync(
+        BackupRepository repository, BackupManifest checkpoint, BackupParent? parent, ClusterMetadata cluster,
+        CancellationToken cancellation)
+    {
+        var intact = await checkpoint.Segments.ToAsyncEnumerable()
+            .Where((segment, token) => IsIntactAsync(repository, checkpoint.Id, segment, token))
+            .ToListAsync(cancellation);
+        var resumed = checkpoint with { Segments = intact, HashEpoch = HashEpochAfter(checkpoint, cluster) };
+        return new BackupPlan(resumed, parent, IsResumed: true);
+    }
+
+    /// <summary>True if an unfinished backup is of this cluster, and would be the target's latest.</summary>
+    public static bool CanContinue(BackupManifest checkpoint, ClusterMetadata cluster, IReadOnlyList<string> ids) =>
+        checkpoint.ClusterId == cluster.Ring.ClusterId
+        && checkpoint.DecodeRing().Generation == cluster.Ring.Generation
+        && ids.All(id => BackupId.Order.Compare(id, checkpoint.Id) < 0);
+
+    /// <summary>False if an interrupted backup is too old, or if starting over would make it complete.</summary>
+    public static bool IsWorthResuming(BackupManifest checkpoint, ClusterMetadata cluster, DateTimeOffset now) =>
+        now - checkpoint.CheckpointedAt <= ResumeWindow
+        && (RestoreOverlap.ReasonOf(checkpoint, cluster.Restore) is null || RestoreOverlap.ReasonOf(cluster.Restore) is not null);
 
     /// <summary>A new backup that replaces this one, with the same sequence number, parent and scope.</summary>
     public BackupPlan Restarted(ClusterMetadata cluster) =>
         Begin(BackupId.At(Checkpoint.Id, cluster.Time), Checkpoint.ClusterId, Parent, cluster with { Local = Checkpoint.Local });
 
-    /// <summary>The inclusive token ranges that remain, split into equal slices for parallel downloads.</summary>
-    public IEnumerable<(ulong First, ulong Last)> Remaining(int slices)
+    /// <summary>The ranges of the span that remain, split into equal slices for parallel downloads.</summary>
+    public IEnumerable<TokenSpan> Remaining(int slices)
     {
-        var (end, next) = (UInt128.One << 64, UInt128.Zero);
-        var width = end / (uint)slices;
-        foreach (var (first, after) in Checkpoint.Segments.Select(done => ((UInt128)done.First, (UInt128)done.Last + 1)).Append((end, end)))
+        foreach (var slice in Span.Split(slices))
         {
-            while (next < first)
+            // One past the last token does not fit in 64 bits.
+            UInt128 next = slice.First;
+            foreach (var done in Checkpoint.Segments.Where(done => slice.Overlaps(done.First, done.Last)))
             {
-                var until = UInt128.Min(first, ((next / width) + 1) * width);
-                yield return ((ulong)next, (ulong)(until - 1));
-                next = until;
+                if (next < done.First) yield return new TokenSpan((ulong)next, done.First - 1);
+                next = (UInt128)done.Last + 1;
             }
 
-            next = after;
+            if (next <= slice.Last) yield return new TokenSpan((ulong)next, slice.Last);
         }
     }
 
     private static BackupPlan Begin(string id, Guid clusterId, BackupParent? parent, ClusterMetadata cluster)
     {
-        if (cluster.Ring.ClusterId != clusterId)
-            throw new CliException(ExitCode.Failed, "A server belongs to another cluster.", "Use one cluster's servers.", "WrongCluster");
+        cluster.RequireId(clusterId);
         var backup = new BackupManifest
         {
             Id = id,

@@ -6,7 +6,9 @@ internal sealed class BackupProgress
     private readonly Lock _gate = new();
     private (double Fraction, long Keys, long Bytes) _done;
 
-    /// <summary>The fraction of the token space that is done. Keys are hashed, so this is also the fraction of the data.</summary>
+    public TokenSpan Span { get; init; } = TokenSpan.All;
+
+    /// <summary>The fraction of the span that is done. Keys are hashed, so this is also the fraction of the data.</summary>
     public double Fraction
     {
         get
@@ -17,7 +19,8 @@ internal sealed class BackupProgress
 
     public void Add(ulong first, ulong last, long keys, long bytes)
     {
-        lock (_gate) _done = (_done.Fraction + ((last - first + 1.0) / Math.Pow(2, 64)), _done.Keys + keys, _done.Bytes + bytes);
+        var fraction = (last - first + 1.0) / (Span.Last - Span.First + 1.0);
+        lock (_gate) _done = (_done.Fraction + fraction, _done.Keys + keys, _done.Bytes + bytes);
     }
 
     public override string ToString()

@@ -128,12 +128,15 @@ internal sealed class BackupRepository(IBackupTarget target, BackupKey? key = nu
     public Task DeleteManifestAsync(string id, CancellationToken cancellation) => target.DeleteAsync(ManifestName(id), cancellation);
 
     /// <summary>The progress of an unfinished backup; null if there is none, or it is damaged or archived.</summary>
-    public async Task<BackupManifest?> ReadCheckpointAsync(CancellationToken cancellation)
+    public Task<BackupManifest?> ReadCheckpointAsync(CancellationToken cancellation) => ReadUnfinishedAsync(CheckpointName, cancellation);
+
+    /// <summary>Reads the manifest of an unfinished backup; null if the file does not exist, or is damaged or archived.</summary>
+    public async Task<BackupManifest?> ReadUnfinishedAsync(string name, CancellationToken cancellation)
     {
         try
         {
-            var bytes = await target.ReadAsync(CheckpointName, ManifestCodec.MaximumBytes, cancellation);
-            return bytes is not null && Decode(CheckpointName, bytes) is { CompletedAt: null } checkpoint ? checkpoint : null;
+            var bytes = await target.ReadAsync(name, ManifestCodec.MaximumBytes, cancellation);
+            return bytes is not null && Decode(name, bytes) is { CompletedAt: null } checkpoint ? checkpoint : null;
         }
         catch (Exception e) when (e is InvalidDataException or ArchivedObjectException)
         {
@@ -143,6 +146,9 @@ internal sealed class BackupRepository(IBackupTarget target, BackupKey? key = nu
 
     public Task WriteCheckpointAsync(BackupManifest checkpoint, CancellationToken cancellation) =>
         WriteAsync(CheckpointName, checkpoint, cancellation);
+
+    public Task WriteUnfinishedAsync(string name, BackupManifest backup, CancellationToken cancellation) =>
+        WriteAsync(name, backup, cancellation);
 
     public Task DeleteCheckpointAsync(CancellationToken cancellation) => target.DeleteAsync(CheckpointName, cancellation);
 

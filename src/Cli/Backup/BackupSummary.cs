@@ -31,6 +31,9 @@ internal sealed record BackupSummary(string Id)
     /// <inheritdoc cref="BackupManifest.Local"/>
     public LocalScope? Local { get; init; }
 
+    /// <inheritdoc cref="BackupManifest.Gaps"/>
+    public BackupGaps? Gaps { get; init; }
+
     /// <summary>True if the backup is neither unknown, damaged nor partial. It may be archived.</summary>
     public bool IsComplete => ClusterId is not null && Problem is null && PartialReason is null;
 
@@ -46,6 +49,7 @@ internal sealed record BackupSummary(string Id)
         CompletedAt = manifest.CompletedAt!.Value,
         PartialReason = manifest.PartialReason,
         Local = manifest.Local,
+        Gaps = manifest.Gaps,
         Keys = manifest.Keys,
         StoredBytes = manifest.StoredBytes,
     };

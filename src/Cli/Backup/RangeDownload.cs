@@ -45,6 +45,12 @@ internal sealed class RangeDownload(
     /// <summary>Requests cover aligned ranges of 2^n tokens, which match Merkle tree nodes.</summary>
     private int _widthBits = 52;
 
+    /// <summary>What the current segment may lack.</summary>
+    private BackupGaps? _gaps;
+
+    /// <summary>Exports the ranges that cannot be read completely. The downloads of one backup share it.</summary>
+    public PartialFallback Fallback { get; init; } = new(source, plan.Checkpoint);
+
     /// <summary>Downloads an inclusive range.</summary>
     /// <param name="first">The first token.</param>
     /// <param name="last">The last token.</param>
@@ -70,6 +76,8 @@ internal sealed class RangeDownload(
             progress.Add(first, range.Last, range.Keys, range.KeyBytes);
             if (range.Last == last || _content.Bytes >= SegmentBytes || time.GetElapsedTime(startedAt) >= SegmentTime)
             {
+                segment = segment with { Gaps = _gaps };
+                _gaps = null;
                 await onStored(await _content.StoreAsync(repository, plan.Checkpoint.Id, segment, cancellation), revision);
                 if (range.Last == last) return;
                 (segment, startedAt) = (Empty(range.Last + 1), time.GetTimestamp());
@@ -100,6 +108,24 @@ internal sealed class RangeDownload(
     {
         try
         {
+            return await TryNextCompleteAsync(parent, first, last, cancellation)
+                ?? await NextPartialAsync(parent, first, last, cancellation);
+        }
+        catch (InvalidDataException e)
+        {
+            throw new CliException(
+                ExitCode.Failed, $"A response from the cluster was corrupted in transit: {e.Message}.",
+                "Check the network and any proxy, and run the backup again to resume it.", "BadAnswer");
+        }
+    }
+
+    /// <summary>Returns null if the range must be exported without some nodes.</summary>
+    private async Task<ExportedRange?> TryNextCompleteAsync(
+        IAsyncEnumerator<TokenState> parent, ulong first, ulong last, CancellationToken cancellation)
+    {
+        if (Fallback.IsActive) return null;
+        try
+        {
             if (_unchanged.Count == 0)
             {
                 last = await ChooseLastAsync(parent, first, last);
@@ -112,12 +138,21 @@ internal sealed class RangeDownload(
             ForgetKnownUpTo(next.Totals.Last);
             return next.Totals;
         }
-        catch (InvalidDataException e)
+        catch (CliException e) when (PartialFallback.IsIncomplete(e))
         {
-            throw new CliException(
-                ExitCode.Failed, $"A response from the cluster was corrupted in transit: {e.Message}.",
-                "Check the network and any proxy, and run the backup again to resume it.", "BadAnswer");
+            if (!await Fallback.AllowsGapsAsync(cancellation)) throw;
+            return null;
         }
+    }
+
+    private async Task<ExportedRange> NextPartialAsync(
+        IAsyncEnumerator<TokenState> parent, ulong first, ulong last, CancellationToken cancellation)
+    {
+        _unchanged.Clear();
+        last = await ChooseLastAsync(parent, first, last);
+        var (response, gaps) = await Fallback.ExportAsync(new TokenSpan(first, last), EncodeStatesUpTo(last), cancellation);
+        _gaps = BackupGaps.Union(_gaps, gaps);
+        return Append(response, first, last, hasStates: true);
     }
 
     private async Task FindUnchangedAsync(ulong first, ulong last, CancellationToken cancellation)
@@ -166,20 +201,21 @@ internal sealed class RangeDownload(
     private async Task<ExportedRange> ExportAsync(ulong first, ulong last, CancellationToken cancellation)
     {
         var response = await RequestAsync(first, last, cancellation);
-        var range = ExportedRange.Read(response.Span);
-        RequireWithin(range, first, last);
-        Append(response[ExportedRange.Bytes..], first, range);
-        return range;
+        return Append(response, first, last, _hasStates);
+    }
+
+    private ReadOnlyMemory<byte> EncodeStatesUpTo(ulong last)
+    {
+        _request.ResetWrittenCount();
+        foreach (var state in _known.TakeWhile(state => state.Token <= last)) state.WriteTo(_request);
+        return _request.WrittenMemory;
     }
 
     private async Task<ReadOnlyMemory<byte>> RequestAsync(ulong first, ulong last, CancellationToken cancellation)
     {
-        var known = _known.TakeWhile(state => state.Token <= last);
         if (_hasStates)
         {
-            _request.ResetWrittenCount();
-            foreach (var state in known) state.WriteTo(_request);
-            if (await source.TryExportChangesAsync(plan.Checkpoint, first, last, _request.WrittenMemory, cancellation) is { } response)
+            if (await source.TryExportChangesAsync(plan.Checkpoint, first, last, EncodeStatesUpTo(last), cancellation) is { } response)
                 return response;
             // A segment's states must cover all of its entries. Without any, the next backup uses its index.
             _hasStates = false;
@@ -187,14 +223,18 @@ internal sealed class RangeDownload(
         }
 
         _request.ResetWrittenCount();
+        var known = _known.TakeWhile(state => state.Token <= last);
         foreach (var state in known.Where(state => state.Digest != 0)) new EntryDigest(state.Token, state.Digest).WriteTo(_request);
         return await source.ExportAsync(plan.Checkpoint, first, last, _request.WrittenMemory, cancellation);
     }
 
     /// <summary>Appends the changed entries and states, and checks each of the two lists against the node's digest.</summary>
-    private void Append(ReadOnlyMemory<byte> entries, ulong first, ExportedRange range)
+    private ExportedRange Append(ReadOnlyMemory<byte> response, ulong first, ulong last, bool hasStates)
     {
-        var states = _hasStates ? TokenState.ReadTrailer(ref entries) : null;
+        var range = ExportedRange.Read(response.Span);
+        RequireWithin(range, first, last);
+        var entries = response[ExportedRange.Bytes..];
+        var states = hasStates ? TokenState.ReadTrailer(ref entries) : null;
         List<BackupEntry> changed = [];
         while (!entries.IsEmpty) changed.Add(BackupEntry.Read(ref entries));
 
@@ -202,7 +242,8 @@ internal sealed class RangeDownload(
         if (states is not null) CheckSum(states.Select(state => new EntryDigest(state.Token, state.Digest)), first, range);
         ForgetKnownUpTo(range.Last);
         foreach (var entry in changed) _content.Add(entry);
-        _content.Add(states ?? []);
+        if (_hasStates) _content.Add(states ?? []);
+        return range;
     }
 
     /// <summary>Checks that the changes and the parent's other entries add up to the node's digest.</summary>

@@ -40,6 +40,7 @@ internal static class BackupCommand
         writer.WriteNumber("keys", backup.Keys);
         writer.WriteNumber("bytes", backup.StoredBytes);
         WriteLocal(writer, backup.Local);
+        WriteGaps(writer, backup.Gaps);
     }
 
     /// <summary>Writes the property <c>local</c>, unless the backup is complete.</summary>
@@ -50,13 +51,7 @@ internal static class BackupCommand
         writer.WriteString("dataCenter", local.DataCenter);
         writer.WriteString("mode", local.Mode);
         if (local.CaughtUpTo is { } time) writer.WriteString("caughtUpTo", time.UtcDateTime);
-        WriteArray(writer, "omitted", local.OmittedKeys ?? [], key =>
-        {
-            writer.WriteStartObject();
-            if (Utf8.IsValid(key)) writer.WriteString("key", key);
-            else writer.WriteBase64String("key64", key);
-            writer.WriteEndObject();
-        });
+        WriteOmitted(writer, local.OmittedKeys);
         writer.WriteEndObject();
     }
 
@@ -72,4 +67,24 @@ internal static class BackupCommand
         foreach (var item in items) write(item);
         writer.WriteEndArray();
     }
+
+    private static void WriteGaps(Utf8JsonWriter writer, BackupGaps? gaps)
+    {
+        if (gaps is null) return;
+        writer.WriteStartObject("gaps");
+        WriteArray(writer, "nodes", gaps.Nodes, writer.WriteStringValue);
+        WriteArray(writer, "partitions", gaps.Partitions, writer.WriteNumberValue);
+        WriteArray(writer, "missingPartitions", gaps.MissingPartitions, writer.WriteNumberValue);
+        writer.WriteBoolean("unconfirmed", gaps.IsUnconfirmed);
+        WriteOmitted(writer, gaps.OmittedKeys);
+        writer.WriteEndObject();
+    }
+
+    private static void WriteOmitted(Utf8JsonWriter writer, IReadOnlyList<byte[]>? keys) => WriteArray(writer, "omitted", keys ?? [], key =>
+    {
+        writer.WriteStartObject();
+        if (Utf8.IsValid(key)) writer.WriteString("key", key);
+        else writer.WriteBase64String("key64", key);
+        writer.WriteEndObject();
+    });
 }

@@ -6,8 +6,8 @@ namespace AkkaKv.Cli;
 internal static class BackupCreateCommand
 {
     private const string Description =
-        "Create a backup. It contains every write that was acknowledged before it began, or else the command fails. If it can take "
-        + "only a partial backup, as when another data center is down, it states what that may lack and exits with 7. "
+        "Create a backup. It contains every write that was acknowledged before it began. If the command can take "
+        + "only a partial backup, as when a rack or another data center is down, it states what that may lack and exits with 7. "
         + "If the target has an earlier backup of the cluster, only the changes are copied. "
         + "An interrupted backup resumes when you run the command again.";
 
@@ -27,7 +27,8 @@ internal static class BackupCreateCommand
             HelpName = "SIZE",
         };
         var local = new Option<bool>("--local") { Description = "Take a partial backup from the server's data center if another is slow" };
-        var command = new Command("create", Description) { location, keep, full, partial, strict, local, scrub };
+        var workerOption = Worker.Option("backup");
+        var command = new Command("create", Description) { location, keep, full, partial, strict, local, scrub, workerOption };
         var key = new BackupKeyOption(command);
         var client = new ClientOptions(command, TimeSpan.FromSeconds(60), "Timeout for each request, including retries");
 
@@ -36,6 +37,7 @@ internal static class BackupCreateCommand
             if (parsed.GetValue(partial) && parsed.GetValue(strict))
                 throw CliException.Usage("--allow-partial and --strict cannot be combined.");
             var scrubBytes = ScrubBytesOf(parsed.GetValue(scrub));
+            var worker = Worker.Parse(parsed.GetValue(workerOption));
             using var target = environment.OpenTarget(parsed.GetRequiredValue(location));
             using var connection = client.Connect(parsed, terminal);
             var repository = new BackupRepository(target, key.Read(parsed));
@@ -45,44 +47,70 @@ internal static class BackupCreateCommand
 
             var cluster = await source.DescribeAsync(backup: null, cancellation);
             if (source.PrefersLocal && !cluster.SpansDataCenters) throw NoLocalBackups();
-            await using var held = await target.LockAsync(cancellation);
-            var cleanup = new BackupCleanup(source, repository, held, report.Warn);
-            var (manifest, isResumed) = await new LocalFallback(source, report.Warn).RunAsync(cluster, PlanAndRunAsync, cancellation);
+            var planner = worker is null ? null : new SharedPlanner(source, repository, worker, terminal.Time, report.Warn)
+            {
+                IsFull = parsed.GetValue(full),
+                Keep = kept,
+                ScrubBytes = scrubBytes,
+            };
+            await using var shared = worker is null ? null : new SharedBackup(
+                source, repository, worker, planner!, terminal.Time, report.Warn)
+            {
+                Timeout = client.TimeoutOf(parsed),
+                FollowAsync = report.FollowAsync,
+            };
+            await using var ownLock = shared is null ? await target.LockAsync(cancellation) : null;
+            if (ownLock is not null) await DiscardSharedBackupAsync(repository, ownLock, terminal.Time, cancellation);
+            var (manifest, isResumed) = await new LocalFallback(source, report.Warn).RunAsync(
+                cluster, current => shared?.RunAsync(current, cancellation) ?? PlanAndRunAsync(current, ownLock!), cancellation);
             if (manifest.PartialReason is { } reason)
                 report.Warn($"{BackupSummary.PartialWarning(manifest.Id, reason)} It does not count toward --keep.");
 
-            // The backup exists now, so later failures must not hide that, unless they show that it is damaged.
-            // A local backup expires no other backup, and does not silence the alert that the last complete one is old.
+            // Of several workers, the one that has committed the backup cleans up.
             IReadOnlyList<string> deleted = [];
-            var isClean = await report.TryAsync("old files were not deleted", async () =>
-                deleted = await cleanup.RunAsync(manifest, manifest.Local is null ? kept : null, cancellation));
-            var isRecorded = manifest.Local is not null || await report.TryAsync(
-                "the cluster's status and metrics were not updated", () => source.RecordAsync(manifest, cancellation));
+            var isFinished = (ownLock ?? shared!.Held) is not { } held || await FinishAsync(held);
             report.Finished(manifest, isResumed, deleted, target.Location);
-            if (!isRecorded || !isClean) return (int)ExitCode.Failed;
+            if (!isFinished) return (int)ExitCode.Failed;
             if (manifest.PartialReason is null) return (int)ExitCode.Success;
             if (parsed.GetValue(strict)) return (int)ExitCode.Failed;
             return (int)(parsed.GetValue(partial) || source.PrefersLocal ? ExitCode.Success : ExitCode.Partial);
 
-            async Task<(BackupManifest, bool)> PlanAndRunAsync(ClusterMetadata current)
+            async Task<(BackupManifest Manifest, bool IsResumed)> PlanAndRunAsync(ClusterMetadata current, IBackupLock targetLock)
             {
                 var first = await BackupPlan.ChooseAsync(
                     repository, current, parsed.GetValue(full), kept, scrubBytes, terminal.Time.GetUtcNow(), report.Warn, cancellation);
-                return await new SnapshotBackup(source, terminal.Time, report.Warn).RunAsync(first, RunAsync, cancellation);
+                return await new SnapshotBackup(source, terminal.Time, report.Warn).RunAsync(first, async plan =>
+                {
+                    await new BackupCleanup(source, repository, targetLock, report.Warn).FreeSpaceAsync(plan, cancellation);
+                    var run = new BackupRun(source, repository, targetLock, plan, terminal.Time);
+                    var running = run.RunAsync(cancellation);
+                    await report.FollowAsync(plan, running, run.Progress);
+                    return await running;
+                }, cancellation);
             }
 
-            async Task<BackupManifest> RunAsync(BackupPlan plan)
+            // The backup exists now, so later failures must not hide that, unless they show that it is damaged.
+            // A backup that has not read all nodes expires no other backup, and does not silence the alert that the last one is old.
+            async Task<bool> FinishAsync(IBackupLock targetLock)
             {
-                report.Starting(plan);
-                await cleanup.FreeSpaceAsync(plan, cancellation);
-                var run = new BackupRun(source, repository, held, plan, terminal.Time);
-                var running = run.RunAsync(cancellation);
-                await BackupDisplay.FollowAsync(
-                    terminal, client.IsJson(parsed), running, () => (run.Progress.Fraction, run.Progress.ToString()));
-                return await running;
+                var cleanup = new BackupCleanup(source, repository, targetLock, report.Warn);
+                var isClean = await report.TryAsync("old files were not deleted", async () =>
+                    deleted = await cleanup.RunAsync(manifest, manifest.CoversAllNodes ? kept : null, cancellation));
+                var isRecorded = !manifest.CoversAllNodes || await report.TryAsync(
+                    "the cluster's status and metrics were not updated", () => source.RecordAsync(manifest, cancellation));
+                return isClean && isRecorded;
             }
         });
         return command;
+    }
+
+    /// <summary>A single process replaces the unfinished backup of several workers, unless they are still running.</summary>
+    private static async Task DiscardSharedBackupAsync(
+        BackupRepository repository, IBackupLock held, TimeProvider time, CancellationToken cancellation)
+    {
+        var files = await WorkerFiles.ListAsync(repository, cancellation);
+        if (await files.ReadPlanAsync(cancellation) is { } backup && files.IsActive(backup, time.GetUtcNow())) throw files.InUse(backup);
+        await files.DeleteAsync(held, cancellation);
     }
 
     private static long? ScrubBytesOf(string? text)
@@ -108,10 +136,11 @@ internal static class BackupCreateCommand
             else terminal.Warn(message);
         }
 
-        public void Starting(BackupPlan plan)
+        public Task FollowAsync(BackupPlan plan, Task download, BackupProgress progress)
         {
-            if (isJson || plan is not { IsResumed: true, Checkpoint: var backup }) return;
-            terminal.Error.WriteLine($"Resuming backup {backup.Id}, which began at {Units.Moment(backup.StartedAt)}.");
+            if (!isJson && plan is { IsResumed: true, Checkpoint: var backup })
+                terminal.Error.WriteLine($"Resuming backup {backup.Id}, which began at {Units.Moment(backup.StartedAt)}.");
+            return BackupDisplay.FollowAsync(terminal, isJson, download, () => (progress.Fraction, progress.ToString()));
         }
 
         public async Task<bool> TryAsync(string consequence, Func<Task> step)
@@ -148,7 +177,8 @@ internal static class BackupCreateCommand
             terminal.WriteLine($"Created {type} backup {manifest.Id} in {location}: "
                 + $"{manifest.Keys:N0} {(manifest.Keys == 1 ? "key" : "keys")}, {Units.Bytes(manifest.StoredBytes)} written.");
             var writes = manifest.Local is { } local ? $"write of an ordinary key that data center {local.DataCenter}" : "write";
-            terminal.WriteLine($"It contains every {writes} acknowledged before {Units.Moment(manifest.StartedAt)}.");
+            if (manifest.Gaps is null)
+                terminal.WriteLine($"It contains every {writes} acknowledged before {Units.Moment(manifest.StartedAt)}.");
             if (deleted.Count > 0) terminal.WriteLine($"Deleted {deleted.Count:N0} old {(deleted.Count == 1 ? "backup" : "backups")}.");
         }
     }

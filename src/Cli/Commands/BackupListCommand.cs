@@ -17,7 +17,8 @@ internal static class BackupListCommand
             using var target = environment.OpenTarget(parsed.GetRequiredValue(location));
             var repository = new BackupRepository(target, key.Read(parsed));
             var backups = await BackupSummary.ListAsync(repository, checksFiles: true, cancellation);
-            var unfinished = (await repository.ReadCheckpointAsync(cancellation))?.Id;
+            var shared = await (await WorkerFiles.ListAsync(repository, cancellation)).ReadPlanAsync(cancellation);
+            var unfinished = (shared ?? await repository.ReadCheckpointAsync(cancellation))?.Id;
             if (backups.Any(backup => backup.Id == unfinished)) unfinished = null;
             if (parsed.GetValue(json)) terminal.WriteJsonLine(writer => WriteJson(writer, backups, unfinished));
             else Print(backups, unfinished, target.Location, terminal);

@@ -9,7 +9,7 @@ namespace AkkaKv.Cli;
 /// <param name="connection">The cluster.</param>
 internal sealed class RestoredJournals(BackupChain chain, RestoreOptions options, JournalConnection connection)
 {
-    private const string LocalWarning = "The backup is local, so persistent actors may lack acknowledged events. Projections may have "
+    private const string PartialWarning = "The backup is partial, so persistent actors may lack acknowledged events. Projections may have "
         + "applied those events; rebuild them if that matters.";
 
     private readonly LoadedKeys _keys = new(hasOtherKeys: !options.RejectsConflicts);
@@ -48,7 +48,7 @@ internal sealed class RestoredJournals(BackupChain chain, RestoreOptions options
             Loaded = _keys,
             Backup = new RestoredBackup(CompleteUntil(manifest), manifest.HoldId == 0 ? null : manifest.HoldId)
             {
-                IsLocal = manifest.Local is not null,
+                IsLocal = !manifest.CoversAllNodes,
             },
             Prefix = System.Text.Encoding.UTF8.GetString(options.Prefix),
         };
@@ -58,14 +58,17 @@ internal sealed class RestoredJournals(BackupChain chain, RestoreOptions options
     }
 
     /// <summary>A local backup can have gaps in later events. The margin covers the imprecision of the lag.</summary>
-    private static DateTimeOffset CompleteUntil(BackupManifest manifest) =>
-        manifest.Local is { } local ? local.CaughtUpTo?.AddMinutes(-1) ?? DateTimeOffset.UnixEpoch : manifest.StartedAt;
+    private static DateTimeOffset CompleteUntil(BackupManifest manifest)
+    {
+        if (manifest.CoversAllNodes) return manifest.StartedAt;
+        return manifest is { Gaps: null, Local.CaughtUpTo: { } time } ? time.AddMinutes(-1) : DateTimeOffset.UnixEpoch;
+    }
 
     /// <summary>Adds what the cluster's counts do not show.</summary>
     public RestoreReport Describe(RestoreReport report)
     {
         report = report with { Totals = report.Totals with { Existing = report.Totals.Existing + _sparedKeys } };
-        if (chain.Manifest.Local is not null && _keys.Actors > 0) report = report with { Warnings = [.. report.Warnings, LocalWarning] };
+        if (!chain.Manifest.CoversAllNodes && _keys.Actors > 0) report = report with { Warnings = [.. report.Warnings, PartialWarning] };
         if (!options.IsDryRun || !options.Overwrite || _keys.Actors == 0) return report;
         var warning = $"Persistent actors that would return to the state of the backup, and lose any later events: {_keys.Actors:N0}.";
         return report with { Warnings = [.. report.Warnings, warning] };

@@ -112,6 +112,9 @@ public enum NodeFeature
     /// </summary>
     SecondCopies = 38,
 
+    /// <summary>A node reports the partitions of which it has rows, for a backup. No ring requires this feature.</summary>
+    PartitionSurveys = 46,
+
     /// <summary>
     /// The node acknowledges no sloppy write with W=2 that only two nodes without a common partition hold. A node reports this feature only
     /// while automatic replacement is on, and no ring requires it.

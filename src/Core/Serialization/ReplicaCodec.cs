@@ -15,6 +15,7 @@ internal static class ReplicaCodec
         PurgeNumber = scan.PurgeNumber,
         KeyPrefix = Wrap(scan.KeyPrefix),
         OmitsValues = scan.OmitsValues,
+        SurveyEpoch = (ulong)scan.SurveyEpoch,
     };
 
     public static ReplicaScan FromWire(Wire.ReplicaScan wire) =>
@@ -24,6 +25,7 @@ internal static class ReplicaCodec
             PurgeNumber = wire.PurgeNumber,
             KeyPrefix = wire.KeyPrefix.Memory,
             OmitsValues = wire.OmitsValues,
+            SurveyEpoch = checked((long)wire.SurveyEpoch),
         };
 
     public static Wire.ReplicaKeyScan ToWire(ReplicaKeyScan scan) =>

@@ -47,6 +47,9 @@ internal sealed class TestBackups : IBackupSource
     /// <summary>Returns true for a request, by its first token, that reaches a node of an earlier release.</summary>
     public Func<ulong, bool> IsEarlierRelease { get; set; } = _ => false;
 
+    /// <summary>Returns the nodes that may hold the only copies of a write, for a request's first token.</summary>
+    public Func<ulong, string[]> UnreadableNodes { get; set; } = _ => [];
+
     public BackupKey? Key { get; set; }
 
     public int Exports => _exports;
@@ -128,6 +131,13 @@ internal sealed class TestBackups : IBackupSource
     public Task<ReadOnlyMemory<byte>?> TryExportHashesAsync(BackupManifest backup, ulong first, ulong last, int nodes, CancellationToken cancellation) =>
         Task.FromResult(default(ReadOnlyMemory<byte>?));
 
+    public Task<ReadOnlyMemory<byte>?> TryExportPartialAsync(BackupManifest backup, TokenSpan range, ReadOnlyMemory<byte> known, bool isUnconfirmed, CancellationToken cancellation)
+    {
+        var gap = new ExportGap((int)(range.First >> 60), [.. UnreadableNodes(range.First)], LacksOwners: false);
+        var changes = Export(backup, range.First, range.Last, TokenState.ReadAll(known.Span), hasStates: true, isPartial: true);
+        return Task.FromResult<ReadOnlyMemory<byte>?>((byte[])[.. gap.Encode(), .. changes.Span]);
+    }
+
     public Task<RestoreResponse> ReadRestoreAsync(CancellationToken cancellation) => Task.FromResult(Restore);
 
     public Task RecordAsync(BackupManifest manifest, CancellationToken cancellation) => Task.CompletedTask;
@@ -161,8 +171,9 @@ internal sealed class TestBackups : IBackupSource
         if (IsFinalized) yield return NodeFeature.Version030;
     }
 
-    private ReadOnlyMemory<byte> Export(BackupManifest backup, ulong first, ulong last, TokenState[] states, bool hasStates)
+    private ReadOnlyMemory<byte> Export(BackupManifest backup, ulong first, ulong last, TokenState[] states, bool hasStates, bool isPartial = false)
     {
+        if (!isPartial && UnreadableNodes(first).Length > 0) throw new CliException(ExitCode.Unavailable, "down", error: "BackupIncomplete");
         Interlocked.Increment(ref _exports);
         OnExport(first);
         RequireSnapshot(backup);

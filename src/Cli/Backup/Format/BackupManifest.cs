@@ -45,6 +45,10 @@ internal sealed record BackupSegment
     /// <summary>The states that differ from the parent's; null if there are none, or if a node of an earlier release was read.</summary>
     public StoredFile? States { get; init; }
 
+    /// <summary>What a segment that has just been downloaded may lack. A manifest has only the union of these.</summary>
+    [JsonIgnore]
+    public BackupGaps? Gaps { get; init; }
+
     [JsonIgnore]
     public IEnumerable<StoredFile> Files => new[] { Data, Index, States }.OfType<StoredFile>();
 
@@ -99,6 +103,13 @@ internal sealed record BackupManifest
     /// <summary>Null unless the backup was read in one data center. It then also has a <see cref="PartialReason"/>.</summary>
     public LocalScope? Local { get; init; }
 
+    /// <summary>Null unless too many nodes were unreadable. A completed backup then also has a <see cref="PartialReason"/>.</summary>
+    public BackupGaps? Gaps { get; init; }
+
+    /// <summary>The number of workers that share an unfinished backup; 0 for a single process, and for a completed backup.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int Workers { get; init; }
+
     /// <summary>Why the backup may lack keys, as a clause; null for a complete backup.</summary>
     public string? PartialReason { get; init; }
 
@@ -111,6 +122,10 @@ internal sealed record BackupManifest
 
     /// <summary>In token order. The segments of a completed backup cover all tokens.</summary>
     public required IReadOnlyList<BackupSegment> Segments { get; init; }
+
+    /// <summary>True unless the backup may lack writes that only unread nodes hold.</summary>
+    [JsonIgnore]
+    public bool CoversAllNodes => Local is null && Gaps is null;
 
     [JsonIgnore]
     public long Keys => Segments.Sum(segment => segment.Keys);

@@ -34,12 +34,16 @@ internal sealed record LocalScope(string DataCenter, string Mode)
         if (!hasStrongKeys) return reason;
         return Mode is LocalBackupModes.Majority or LocalBackupModes.Isolated
             ? $"{reason}. Strong keys and transactions are complete"
-            : $"{reason}. Strong keys may be outdated, and transactions may be incomplete{DescribeOmitted()}";
+            : $"{reason}. {DescribeUnconfirmed(OmittedKeys)}";
     }
 
-    private string DescribeOmitted()
+    /// <summary>What a backup may lack if it has read strong keys without a majority.</summary>
+    public static string DescribeUnconfirmed(IReadOnlyList<byte[]>? omittedKeys) =>
+        $"Strong keys may be outdated, and transactions may be incomplete{DescribeOmitted(omittedKeys)}";
+
+    private static string DescribeOmitted(IReadOnlyList<byte[]>? keys)
     {
-        if (OmittedKeys is not { } keys) return "";
+        if (keys is null) return "";
         var names = string.Join(", ", keys.Take(NamedKeys).Select(key => KvJson.Display(key)));
         var others = keys.Count > NamedKeys ? $" and {keys.Count - NamedKeys:N0} more, which --json lists" : "";
         return $". These Redis collections are left out, because their local copies were inconsistent: {names}{others}";

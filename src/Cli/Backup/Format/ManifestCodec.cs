@@ -67,7 +67,8 @@ internal static class ManifestCodec
         return manifest;
     }
 
-    private static void CheckSegments(BackupManifest manifest)
+    /// <exception cref="InvalidDataException">The segments are invalid, or a completed backup lacks some.</exception>
+    public static void CheckSegments(BackupManifest manifest)
     {
         // One past the last token does not fit in 64 bits.
         var (next, covered, total) = (UInt128.Zero, UInt128.Zero, Int128.Zero);

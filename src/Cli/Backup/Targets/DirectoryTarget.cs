@@ -27,7 +27,9 @@ internal sealed class DirectoryTarget(string path, IFileSync? sync = null) : IBa
     {
         try
         {
-            return (IReadOnlyList<StoredObject>)[.. new DirectoryInfo(PathOf(folder)).EnumerateFiles("*", WithoutLinks).Select(Describe)];
+            // Another worker may rename a file during the listing.
+            var files = new DirectoryInfo(PathOf(folder)).EnumerateFiles("*", WithoutLinks).Where(file => file.Exists);
+            return (IReadOnlyList<StoredObject>)[.. files.Select(Describe)];
         }
         catch (DirectoryNotFoundException)
         {

@@ -125,6 +125,12 @@ public sealed record ReplicaScan(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte>
 
     /// <summary>True to return records without their values. Replicas of earlier releases ignore this flag.</summary>
     public bool OmitsValues { get; init; }
+
+    /// <summary>
+    /// If not 0, the response has only the first token of each partition of which the replica has rows. The replica must use the ring with
+    /// this epoch. Requires <see cref="NodeFeature.PartitionSurveys"/>.
+    /// </summary>
+    internal long SurveyEpoch { get; init; }
 }
 
 /// <summary>The response to a <see cref="ReplicaRequest"/>.</summary>

@@ -236,6 +236,12 @@ internal sealed class StorageActor : ActorBase, IStorePort
 
     void IStorePort.Scan(object caller, ulong number, ReplicaScan scan) => RunScan((IActorRef)caller, number, () =>
     {
+        if (scan.SurveyEpoch != 0)
+        {
+            return PartitionSurvey.Respond(
+                scan.SurveyEpoch, () => _replica.Gate?.Ring(), from => StoreScan.Of(_stores, from, RowKey.End).Select(row => row.Key));
+        }
+
         // Read the purge number before the rows, so that the response never claims a purge that the rows do not reflect.
         var first = RowKey.TokenAt(scan.From.Span);
         _purges.AdoptIfPossible(first, scan.PurgeNumber);

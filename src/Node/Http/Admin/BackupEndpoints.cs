@@ -22,6 +22,11 @@ internal static class BackupEndpoints
 
     private static ApiParameter RequiredSnapshot => Required("snapshot", "The snapshot's ID.");
 
+    private static ApiParameter Backup => new(
+        "backup", "A unique name, chosen after the backup began. With it, each member is asked only once for its stray copies.");
+
+    private static ApiParameter Unconfirmed => new("unconfirmed", "If true, the export needs neither majorities nor the snapshot.");
+
     /// <summary>Creates the routes for one node, with their own limit on concurrent exports.</summary>
     public static HttpRoute[] CreateRoutes()
     {
@@ -43,6 +48,7 @@ internal static class BackupEndpoints
                 "exportRange", "Export the keys of a token range for a backup", "digests")) with { IsTransfer = true },
             Step("changes", (http, node) => ExportAsync(http, node, slots, hasStates: true), () => DescribeExport(
                 "exportChanges", "Export a token range for a backup, without reading unchanged keys", "states")) with { IsTransfer = true },
+            Step("partial", (http, node) => PartialAsync(http, node, slots), DescribePartial) with { IsTransfer = true },
             Step("hashes", (http, node) => HashesAsync(http, node, slots), DescribeHashes) with { IsTransfer = true },
             Step("record", (http, node) => RecordAsync(http, node.Backups, node.Context.Time), () => ApiOperation.Returning<LastBackupInfo>(
                 "recordBackup", "Record a successful backup for the status and metrics", ClusterId)
@@ -54,7 +60,7 @@ internal static class BackupEndpoints
         id, summary,
         [
             Required("first", "The first token, in decimal."), Required("last", "The last token, in decimal."), ClusterId, Snapshot,
-            LocalBackups.DataCenter, LocalBackups.Mode, LocalBackups.Since,
+            Backup, LocalBackups.DataCenter, LocalBackups.Mode, LocalBackups.Since,
         ],
         new(200, "A header and the changed entries. The response may end before the last token.", ApiContent.Binary),
         ApiResult.Error(503, "Acknowledged writes could be missing, because too many nodes cannot be read."))
@@ -63,12 +69,25 @@ internal static class BackupEndpoints
         Body = ApiContent.Binary,
     };
 
+    private static ApiOperation DescribePartial() => new(
+        "exportPartial", "Export a token range for a backup from the nodes that can be read",
+        [
+            Required("first", "The first token, in decimal."), Required("last", "The last token, in decimal."), RequiredSnapshot,
+            ClusterId, Backup, Unconfirmed, LocalBackups.DataCenter, LocalBackups.Mode, LocalBackups.Since,
+        ],
+        new(200, "The nodes that may hold missing writes, a header and the changed entries.", ApiContent.Binary),
+        ApiResult.Error(503, "Strong keys or the snapshot lack a majority."))
+    {
+        Details = "The body lists the states of the previous backup, and is empty for a full backup.",
+        Body = ApiContent.Binary,
+    };
+
     private static ApiOperation DescribeHashes() => new(
         "exportHashes", "Get the Merkle tree nodes of a token range, to find the parts that a backup need not export",
         [
             Required("first", "The first token, in decimal."), Required("last", "The last token, in decimal."),
             Required("nodes", "The most tree nodes to return.", ApiType.Integer), RequiredSnapshot, ClusterId,
-            LocalBackups.DataCenter, LocalBackups.Mode, LocalBackups.Since,
+            Backup, LocalBackups.DataCenter, LocalBackups.Mode, LocalBackups.Since,
         ],
         new(200, "A header and the hashes. The response may end before the last token.", ApiContent.Binary),
         ApiResult.Error(503, "Acknowledged writes could be missing, because too many nodes cannot be read."));
@@ -193,8 +212,23 @@ internal static class BackupEndpoints
             : throw new BadHttpInput($"'nodes' must be from 1 to {TreeNodes.Limit}.");
     }
 
-    private static async Task ExportAsync(HttpContext http, NodeParts node, SemaphoreSlim slots, bool hasStates, int? hashedNodes = null)
+    private static Task PartialAsync(HttpContext http, NodeParts node, SemaphoreSlim slots)
     {
+        _ = RequiredSnapshotOf(http);
+        var tolerance = http.Request.Query["unconfirmed"].ToString() switch
+        {
+            "true" => ExportTolerance.Unconfirmed,
+            "false" or "" => ExportTolerance.UnreadableMembers,
+            _ => throw new BadHttpInput("'unconfirmed' must be true or false."),
+        };
+        return ExportAsync(http, node, slots, hasStates: true, tolerance: tolerance);
+    }
+
+    private static async Task ExportAsync(
+        HttpContext http, NodeParts node, SemaphoreSlim slots, bool hasStates, int? hashedNodes = null,
+        ExportTolerance tolerance = ExportTolerance.None)
+    {
+        var backup = BackupNameOf(http);
         var range = new TokenRange(TokenOf(http, "first"), TokenOf(http, "last"));
         if (range.First > range.Last) throw new BadHttpInput("'first' must not be greater than 'last'.");
         var local = LocalBackups.ExportOf(http, node);
@@ -205,11 +239,18 @@ internal static class BackupEndpoints
         {
             var known = await ReadKnownAsync(http, range, hasStates).ConfigureAwait(false);
             var snapshot = SnapshotOf(http) ?? await CheckAsync(http, node, snapshot: null).ConfigureAwait(false);
-            var request = new ExportRequest(range, snapshot, known) { WantsStates = hasStates, HashedNodes = hashedNodes, Local = local };
+            var request = new ExportRequest(range, snapshot, known)
+            {
+                WantsStates = hasStates,
+                HashedNodes = hashedNodes,
+                Local = local,
+                Backup = backup,
+                Tolerance = tolerance,
+            };
             await node.Backups.Export!.RunAsync(request, async body =>
             {
                 if (local is { ReadsLocalOwnersOnly: true }) LocalBackups.CheckIsolation(http, node, local);
-                else await CheckAsync(http, node, snapshot).ConfigureAwait(false);
+                if (request.NeedsMajorities) await CheckAsync(http, node, snapshot).ConfigureAwait(false);
                 if (snapshot != 0 && SnapshotOf(http) is null && ExportedRange.Read(body.Span).Last is var last)
                     await StepAsync(http, node, all => all.RecordExportAsync(snapshot, range.First.Value, last)).ConfigureAwait(false);
                 CacheHeaders.Add(http);
@@ -289,6 +330,13 @@ internal static class BackupEndpoints
             throw new BadHttpInput($"The body is invalid: {e.Message}");
         }
     }
+
+    private static string? BackupNameOf(HttpContext http) => http.Request.Query["backup"].ToString() switch
+    {
+        "" => null,
+        var name when BackupIdText.IsValid(name) => name,
+        _ => throw new BadHttpInput("'backup' must be 1 to 64 letters, digits and hyphens."),
+    };
 
     private static ulong? SnapshotOf(HttpContext http) => http.Request.Query.ContainsKey("snapshot") ? RequiredSnapshotOf(http) : null;
 

@@ -13,13 +13,10 @@ internal interface IExportSource : IRowSource
     /// <summary>The shape of this node's Merkle tree.</summary>
     LeafShape Shape { get; }
 
-    /// <summary>This node's purge numbers.</summary>
-    PurgeTable Purges { get; }
-
     bool IsReachable(ReplicaId replica);
 
-    /// <summary>True if a member last reported <see cref="NodeFeature.SecondCopies"/>.</summary>
-    bool HasSecondCopies(ReplicaId replica);
+    /// <summary>True if a member last reported a feature.</summary>
+    bool Supports(ReplicaId replica, NodeFeature feature);
 
     /// <summary>Sends a request, which a replica rejects if the partition has changed since the given ring.</summary>
     Task<ReplicaReply> AskAsync(ReplicaId replica, ReplicaRequest request, long ringEpoch, CancellationToken cancellation);

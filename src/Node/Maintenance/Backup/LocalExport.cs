@@ -28,7 +28,9 @@ internal sealed record LocalExport(string DataCenter, string Mode)
         // The second copies of a tiebreaker's writes can be on any other member, including a local one.
         var areOthersReadable = ring.Members.Select(member => member.ReplicaId).Except(remoteDown.Keys).All(isReachable)
             && ring.Document.Partitions.All(partition => partition.Holders.All(holder => ring.Document.Members[holder].IsPresent));
-        var isRequired = remoteDown.Count > 0 && partitions.Exists(partition =>
+        // Fewer failures make a backup partial, but are no reason to give up the other members of their data center.
+        var hasOutage = remote.GroupBy(ring.DataCenterOf).Any(members => 2 * members.Count(down.Contains) >= members.Count());
+        var isRequired = hasOutage && partitions.Exists(partition =>
             ExportQuorum.WhyIncomplete(ring, partition, remoteDown, member => areOthersReadable && hasSecondCopies(member)) is not null);
         return new LocalBackupInfo { DataCenter = dataCenter, Mode = ChooseMode(), IsRequired = isRequired };
 

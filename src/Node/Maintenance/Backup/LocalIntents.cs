@@ -4,12 +4,12 @@ using Wire = AkkaKv.Protocol.Wire;
 
 namespace AkkaKv.Node;
 
-/// <summary>Resolves intents for a <see cref="LocalExport"/> from the local copies of their decision keys. It writes nothing.</summary>
+/// <summary>Resolves intents for an export without majorities, from the copies of their decision keys. It writes nothing.</summary>
 /// <remarks>
 /// A transaction decides after all of its intents are committed, and keeps its decision until all of their resolutions are. Owners that
 /// hold every committed value therefore show all of its writes or none. Thread-safe.
 /// </remarks>
-internal sealed class LocalIntents(IExportSource source, Ring ring, LocalExport local, CancellationToken cancellation)
+internal sealed class LocalIntents(IExportSource source, Ring ring, ExportRequest request, CancellationToken cancellation)
 {
     private readonly ConcurrentDictionary<AttemptId, Task<bool>> _outcomes = new();
 
@@ -27,15 +27,16 @@ internal sealed class LocalIntents(IExportSource source, Ring ring, LocalExport 
         var key = TransactionKeys.Decision(attempt.Decision);
         var partition = ring.PartitionOf(Token.Of(key));
         var owners = ring.MembersAt([.. ring.PartitionAt(partition).Holders])
-            .Where(owner => owner.IsPresent && !local.Skips(ring, owner) && source.IsReachable(owner.ReplicaId));
+            .Where(owner => owner.IsPresent && request.Local?.Skips(ring, owner) != true && source.IsReachable(owner.ReplicaId));
         Dictionary<ReplicaId, ReadOnlyMemory<byte>> copies = [];
         foreach (var owner in owners)
         {
             if (await TryReadAsync(owner.ReplicaId, key).ConfigureAwait(false) is { } copy) copies[owner.ReplicaId] = copy;
         }
 
-        local.RequireCommittedValues(ring, partition, copies.ContainsKey);
-        if (copies.Count == 0) throw new ExportException($"No local owner of partition {partition} can be read.");
+        request.Local?.RequireCommittedValues(ring, partition, copies.ContainsKey);
+        if (copies.Count == 0 && request.Tolerance == ExportTolerance.None)
+            throw new ExportException($"No local owner of partition {partition} can be read.");
         var newest = copies.Values.Where(copy => !copy.IsEmpty).Select(RegisterCodec.Decode).MaxBy(record => record.Accepted);
         if (newest is not { Register.IsDeleted: false }) return false;
         var outcome = Wire.Decision.Parser.ParseFrom(newest.Register.Value.Span);
@@ -47,7 +48,7 @@ internal sealed class LocalIntents(IExportSource source, Ring ring, LocalExport 
     {
         var reply = await source.AskAsync(owner, new ReplicaRead(key), ring.Epoch, cancellation).ConfigureAwait(false);
         if (reply is ReplicaRecord copy) return copy.Record;
-        if (!local.AcceptsUnverifiedDisks || reply is not ReplicaRefusal { Reason: RefusalReason.Unconfirmed }) return null;
+        if (!request.AcceptsUnverifiedDisks || reply is not ReplicaRefusal { Reason: RefusalReason.Unconfirmed }) return null;
 
         var rowKey = RowKey.Of(key);
         var scan = new ReplicaScan(rowKey, RowKey.After(rowKey), LimitRows: 1, RecordQuery.MaximumLimitBytes);

@@ -3,8 +3,8 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Exports token ranges for backups: reads the members' copies, merges them, and encodes what has changed. It keeps no state between
-/// ranges, so any node can export the next one. Thread-safe.
+/// Exports token ranges for backups: reads the members' copies, merges them, and encodes what has changed. Between ranges it keeps only
+/// a <see cref="StraySurvey"/>, which can be repeated, so any node can export the next one. Thread-safe.
 /// </summary>
 /// <param name="source">The cluster.</param>
 /// <param name="limitBytes">A range ends early once this much has been read from one replica.</param>
@@ -12,6 +12,8 @@ internal sealed class RangeExport(IExportSource source, int limitBytes = Exporte
 {
     private const int Attempts = 3;
     private const int ParallelRegisterReads = 64;
+
+    private readonly StraySurveys _surveys = new(source);
 
     public BackgroundScheduler Scheduler { get; init; } = BackgroundScheduler.Unlimited;
 
@@ -45,7 +47,7 @@ internal sealed class RangeExport(IExportSource source, int limitBytes = Exporte
     private async Task<ReadOnlyMemory<byte>> ExportAsync(ExportRequest request, ExportBuffers buffers, CancellationToken cancellation)
     {
         await Scheduler.PauseAsync(WorkClass.Backup, cancellation).ConfigureAwait(false);
-        var read = new RangeRead(source, request.Range, request.Known, buffers, limitBytes) { Local = request.Local };
+        var read = new RangeRead(source, request, buffers, limitBytes) { Survey = _surveys.Of(request.Backup) };
         if (request.HashedNodes is { } nodes)
         {
             var agreed = await read.ReadHashesAsync(nodes, cancellation).ConfigureAwait(false);
@@ -55,9 +57,7 @@ internal sealed class RangeExport(IExportSource source, int limitBytes = Exporte
         var copies = await read.RunAsync(cancellation).ConfigureAwait(false);
         using var slice = Scheduler.Begin(WorkClass.Backup);
         var converted = new SnapshotRows(read.Ring, request.Snapshot);
-        var intents = request.Local is { ReadsLocalOwnersOnly: true } local
-            ? new LocalIntents(source, read.Ring, local, cancellation)
-            : null;
+        var intents = request.NeedsMajorities ? null : new LocalIntents(source, read.Ring, request, cancellation);
         var merged = CopyMerge.Merge(read.Ring, read.Partition, copies, read.Range.Last, takesNewest: intents is not null);
         var hashes = request.WantsStates ? merged.ConvertAll(SnapshotRows.LastingHashOf) : null;
         var rows = merged.ConvertAll(row => CopyMerge.IsHidden(row) ? row : converted.FromMerged(row));
@@ -69,8 +69,17 @@ internal sealed class RangeExport(IExportSource source, int limitBytes = Exporte
             for (var i = 0; i < batch.Length; i++) rows[batch[i]] = converted.FromRead(rows[batch[i]], chosen[i]);
         }
 
-        var header = HeaderOf(read, converted.HighestRevision) with { BytesRead = copies.Max(copy => copy.Bytes) };
-        return new ExportEncoder(header, rows, hashes).Encode(request.Known, read.Unchanged, buffers);
+        var header = HeaderOf(read, converted.HighestRevision) with { BytesRead = copies.Max(copy => (long?)copy.Bytes) ?? 0 };
+        var response = new ExportEncoder(header, rows, hashes).Encode(request.Known, read.Unchanged, buffers);
+        return request.Tolerance == ExportTolerance.None ? response : Concatenate(read.Gap.Encode(), response, buffers);
+    }
+
+    private static ReadOnlyMemory<byte> Concatenate(byte[] first, ReadOnlyMemory<byte> second, ExportBuffers buffers)
+    {
+        var both = buffers.Take(first.Length + second.Length);
+        first.CopyTo(both);
+        second.CopyTo(both[first.Length..]);
+        return both[..(first.Length + second.Length)];
     }
 
     private static ExportedRange HeaderOf(RangeRead read, ulong highestRevision) => new()

@@ -5,14 +5,16 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Reads every member's rows of a token range, so that together they contain every write that was acknowledged before the read began. Each
+/// Reads the members' rows of a token range, so that together they contain every write that was acknowledged before the backup began. Each
 /// instance runs once. See docs/design/backup.md.
 /// </summary>
 /// <remarks>
 /// <para>The steps must run in this order:</para>
 /// <list type="number">
-/// <item>Scan the members that do not serve the partition's reads: fallback nodes, and the other owners of a move. Each deletes its copy of
-/// a row only after an owner has stored it, so a row that is being handed off is seen in this step or in the next.</item>
+/// <item>Check that the owners have all of their rows, and note their purge numbers.</item>
+/// <item>Scan the members that do not serve the partition's reads: the other owners of a move, and the fallback nodes that the
+/// <see cref="StraySurvey"/> has not ruled out. Each deletes its copy of a row only after an owner has stored it, so a row that is being
+/// handed off is seen in this step or in the next.</item>
 /// <item>Stream the rows of one owner. From the others, read only the parts in which their Merkle trees differ from these rows. In an
 /// incremental backup, first use the trees to leave out the parts that have not changed (<see cref="ChangeSearch"/>).</item>
 /// <item>Check that no owner has lost or given up the range, and that no purge could have removed a tombstone between two reads. Otherwise
@@ -32,22 +34,25 @@ internal sealed class RangeRead
     private static readonly int?[] SearchDepths = [0, null, 1, 2, 4, 8];
 
     private readonly IExportSource _source;
+    private readonly ExportRequest _request;
     private readonly TokenState[] _known;
     private readonly ExportBuffers _buffers;
     private readonly int _limitBytes;
     private readonly RepairRange _leaves;
     private readonly ConcurrentDictionary<ReplicaId, string> _unreadable = new();
+    private readonly ConcurrentDictionary<ReplicaId, ulong> _purgeNumbers = new();
     private ulong _floorRevision;
+    private bool _isReadingOwners;
 
     /// <param name="source">The cluster.</param>
-    /// <param name="requested">The tokens to read. The read ends with the partition that contains the first one.</param>
-    /// <param name="known">The states of the previous backup in that range.</param>
+    /// <param name="request">The tokens to read. The read ends with the partition that contains the first one.</param>
     /// <param name="buffers">Holds the rows.</param>
     /// <param name="limitBytes">The size limit for one owner's rows, and for those of all other members together.</param>
-    public RangeRead(IExportSource source, TokenRange requested, TokenState[] known, ExportBuffers buffers, int limitBytes)
+    public RangeRead(IExportSource source, ExportRequest request, ExportBuffers buffers, int limitBytes)
     {
-        (_source, _known, _buffers, _limitBytes, Ring) = (source, known, buffers, limitBytes, source.Ring);
-        Unchanged = new bool[known.Length];
+        (_source, _request, _known, _buffers, _limitBytes, Ring) = (source, request, request.Known, buffers, limitBytes, source.Ring);
+        Unchanged = new bool[_known.Length];
+        var requested = request.Range;
         Partition = Ring.PartitionOf(requested.First);
         Range = requested with { Last = new Token(Math.Min(requested.Last.Value, Ring.RangeOf(Partition).Last.Value)) };
         var leaves = source.Shape.RangeOf(Partition, Ring.Document.Partitions.Length);
@@ -58,8 +63,8 @@ internal sealed class RangeRead
 
     public int Partition { get; }
 
-    /// <inheritdoc cref="ExportRequest.Local"/>
-    public LocalExport? Local { get; init; }
+    /// <summary>Null to scan every member.</summary>
+    public StraySurvey? Survey { get; init; }
 
     /// <summary>The tokens for which all copies are complete. A copy may also contain later rows.</summary>
     public TokenRange Range { get; private set; }
@@ -70,13 +75,25 @@ internal sealed class RangeRead
     /// <summary>The highest revision of the partition's purged strong keys.</summary>
     public ulong FloorRevision => _floorRevision;
 
+    /// <summary>What the copies may lack. It is empty unless the request has a tolerance.</summary>
+    public ExportGap Gap
+    {
+        get
+        {
+            var members = WhyLacksWrites() is null ? [] : ExportQuorum.MembersIn(Ring, _unreadable);
+            return new ExportGap(Partition, [.. members.Where(IsInScope).Select(member => member.Name)], LacksOwners);
+        }
+    }
+
+    private bool LacksOwners => ExportQuorum.LacksOwners(Ring, Partition, _unreadable);
+
     /// <summary>Returns the copy of every member that could be read.</summary>
-    /// <exception cref="ExportException">The copies could lack an acknowledged write.</exception>
+    /// <exception cref="ExportException">The copies could lack an acknowledged write, and the request does not tolerate that.</exception>
     public async Task<IReadOnlyList<ReplicaCopy>> RunAsync(CancellationToken cancellation)
     {
         var (owned, strays) = await RunStepsAsync((owners, found) => ReadOwnersAsync(owners, found, cancellation), cancellation)
             .ConfigureAwait(false);
-        return [.. owned, .. strays];
+        return [.. owned ?? [], .. strays];
     }
 
     /// <summary>Like <see cref="RunAsync"/>, but reads only the owners' tree nodes (<see cref="RangeHashes.Agreed"/>).</summary>
@@ -91,37 +108,51 @@ internal sealed class RangeRead
             var replies = await AskTreesAsync(owners, nodes.QueryFor(_leaves), cancellation).ConfigureAwait(false);
             return nodes.Agreed([.. replies.Values], TokensOf(strays));
         }, cancellation).ConfigureAwait(false);
-        return compared == Range ? hashes : [];
+        return compared == Range ? hashes ?? [] : [];
     }
 
     private static IEnumerable<Token> TokensOf(List<ReplicaCopy> copies) =>
         copies.SelectMany(copy => copy.Rows).Select(row => RowKey.TokenOf(row.RowKey.Span));
 
-    private async Task<(T Owned, List<ReplicaCopy> Strays)> RunStepsAsync<T>(
+    /// <summary>Returns null in place of the owners' result if none is readable, and the request tolerates that.</summary>
+    private async Task<(T? Owned, List<ReplicaCopy> Strays)> RunStepsAsync<T>(
         Func<List<ReplicaId>, List<ReplicaCopy>, Task<T>> readOwners, CancellationToken cancellation)
+        where T : class
     {
-        var purge = _source.Purges.Of(Ring.RangeOf(Partition));
         var entry = Ring.PartitionAt(Partition);
+        var owners = Ring.MembersAt(entry.Readers).Select(owner => owner.ReplicaId).ToList();
+        var others = (await FindHoldersAsync(cancellation).ConfigureAwait(false)).Except(owners).ToList();
         foreach (var lost in Ring.MembersAt([.. entry.Holders]).Where(holder => !holder.IsPresent))
             _unreadable[lost.ReplicaId] = "declared lost";
-        foreach (var down in Ring.Members.Where(member => !_source.IsReachable(member.ReplicaId)))
-            _unreadable[down.ReplicaId] = "unreachable";
-        foreach (var remote in Ring.Members.Where(member => Local?.Skips(Ring, member) == true))
-            _unreadable[remote.ReplicaId] = "in another data center";
+        foreach (var down in owners.Concat(others).Where(member => !_source.IsReachable(member)))
+            _unreadable.TryAdd(down, "unreachable");
+        foreach (var remote in Ring.Members.Where(IsSkipped)) _unreadable[remote.ReplicaId] = "in another data center";
         RequireQuorum();
 
-        var owners = Ring.MembersAt(entry.Readers).Select(owner => owner.ReplicaId).ToList();
-        var others = Ring.Members.Select(member => member.ReplicaId).Except(owners).ToList();
+        await ReadEachAsync(owners, owner => CheckIntactAsync(owner, cancellation)).ConfigureAwait(false);
         var strays = await ReadEachAsync(others, member => ScanAsync(member, _limitBytes / others.Count, cancellation))
             .ConfigureAwait(false);
-        await ReadEachAsync(owners, owner => CheckIntactAsync(owner, cancellation)).ConfigureAwait(false);
+        if (LacksOwners) return (null, strays);
+        _isReadingOwners = true;
         var owned = await readOwners(owners, strays).ConfigureAwait(false);
 
         await ReadEachAsync(owners, owner => CheckStillOwnerAsync(owner, cancellation)).ConfigureAwait(false);
-        if (purge.IsOpen) await RequireStillHeldAsync(strays, cancellation).ConfigureAwait(false);
-        RequireUnchanged(purge.Number);
+        await RequireStillHeldAsync(strays, cancellation).ConfigureAwait(false);
+        RequireSameRing();
         return (owned, strays);
     }
+
+    /// <summary>The members that may hold a write which the backup needs.</summary>
+    private async Task<List<ReplicaId>> FindHoldersAsync(CancellationToken cancellation)
+    {
+        var members = Ring.Members.Where(member => !IsSkipped(member)).Select(member => member.ReplicaId).ToList();
+        if (Survey is null) return members;
+        var owners = Ring.MembersAt([.. Ring.PartitionAt(Partition).Holders]).Select(owner => owner.ReplicaId).ToList();
+        var fallbacks = await Survey.FindHoldersAsync(Ring, Partition, [.. members.Except(owners)], cancellation).ConfigureAwait(false);
+        return [.. members.Intersect(owners), .. fallbacks];
+    }
+
+    private bool IsSkipped(RingMember member) => _request.Local?.Skips(Ring, member) == true;
 
     private async Task<List<ReplicaCopy>> ReadOwnersAsync(List<ReplicaId> owners, List<ReplicaCopy> strays, CancellationToken cancellation)
     {
@@ -266,10 +297,11 @@ internal sealed class RangeRead
         {
             Filter = RowFilter.None,
             FenceEpoch = Ring.PartitionAt(Partition).ChangedInEpoch,
-            AcceptsUnverified = Local is { AcceptsUnverifiedDisks: true },
+            AcceptsUnverified = _request.AcceptsUnverifiedDisks,
         };
         await foreach (var frame in _source.ReadAsync(owner, request, cancellation).ConfigureAwait(false))
         {
+            _purgeNumbers.TryAdd(owner, frame.PurgeNumber);
             lock (_unreadable) _floorRevision = Math.Max(_floorRevision, frame.Floor.Revision);
         }
 
@@ -280,12 +312,13 @@ internal sealed class RangeRead
     private async Task<ReplicaCopy?> CheckStillOwnerAsync(ReplicaId owner, CancellationToken cancellation)
     {
         var scan = new ReplicaScan(RowKey.First(Range.First), RowKey.EndOf(Range.Last), LimitRows: 1, LimitBytes: 1) { OmitsValues = true };
-        await PageAsync(owner, scan, cancellation).ConfigureAwait(false);
-        return null;
+        var page = await PageAsync(owner, scan, cancellation).ConfigureAwait(false);
+        // Every owner raises its purge number before any of them removes a tombstone.
+        return page.PurgeNumber > _purgeNumbers[owner] ? throw Purged() : null;
     }
 
     /// <summary>
-    /// A purge that was already open may have waited for these stray copies to be handed off, and then removed the tombstones that
+    /// A purge that began before the read may have waited for these stray copies to be handed off, and then removed the tombstones that
     /// supersede them. It cannot have done so while they still exist.
     /// </summary>
     private async Task RequireStillHeldAsync(List<ReplicaCopy> strays, CancellationToken cancellation)
@@ -300,7 +333,7 @@ internal sealed class RangeRead
         }
     }
 
-    private void RequireUnchanged(ulong purgeNumber)
+    private void RequireSameRing()
     {
         var now = _source.Ring;
         if (now.Epoch != Ring.Epoch
@@ -310,9 +343,6 @@ internal sealed class RangeRead
         {
             throw RingChanged();
         }
-
-        // Every member, including this one, raises its purge number before any tombstone is removed.
-        if (_source.Purges.Of(Ring.RangeOf(Partition)).Number != purgeNumber) throw Purged();
 
         static (string, ConflictPolicy) ValueOf(ConflictRule rule) => (Convert.ToHexString(rule.Prefix.AsSpan()), rule.Policy);
     }
@@ -348,10 +378,18 @@ internal sealed class RangeRead
     private void RequireQuorum()
     {
         if (_unreadable.IsEmpty) return;
-        if (ExportQuorum.WhyIncomplete(Ring, Partition, _unreadable, _source.HasSecondCopies, Local) is { } why)
-            throw new ExportException(why);
-        Local?.RequireCommittedValues(Ring, Partition, owner => !_unreadable.ContainsKey(owner));
+        if (_request.Tolerance == ExportTolerance.None && WhyLacksWrites() is { } lacksWrites) throw new ExportException(lacksWrites);
+        if (_request.NeedsMajorities && ExportQuorum.WhyLacksMajority(Ring, Partition, _unreadable) is { } lacksMajority)
+            throw new ExportException(lacksMajority);
+        if (_isReadingOwners && LacksOwners)
+            throw new ExportException($"The last owner of partition {Partition} failed while it was being read.", isRace: true);
+        _request.Local?.RequireCommittedValues(Ring, Partition, owner => !_unreadable.ContainsKey(owner));
     }
+
+    private string? WhyLacksWrites() => ExportQuorum.WhyLacksWrites(
+        Ring, Partition, _unreadable, member => _source.Supports(member, NodeFeature.SecondCopies), _request.Local);
+
+    private bool IsInScope(RingMember member) => _request.Local is not { } local || Ring.DataCenterOf(member) == local.DataCenter;
 
     private ExportException RingChanged() => new($"The ring changed while partition {Partition} was being read.", isRace: true);
 

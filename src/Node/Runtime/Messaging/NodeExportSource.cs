@@ -23,11 +23,9 @@ internal sealed class NodeExportSource(
 
     public LeafShape Shape => new(parts.Context.Settings.Repair.LeafBits);
 
-    public PurgeTable Purges => parts.Disk.Directory.Purges;
-
     public bool IsReachable(ReplicaId replica) => parts.Peers.IsReachable(replica);
 
-    public bool HasSecondCopies(ReplicaId replica) => parts.Peers.Features.Knows(replica, NodeFeature.SecondCopies);
+    public bool Supports(ReplicaId replica, NodeFeature feature) => parts.Peers.Features.Knows(replica, feature);
 
     public IAsyncEnumerable<ReplicaRows> ReadAsync(ReplicaId source, RowStreamRequest request, CancellationToken cancellation)
     {

@@ -115,6 +115,8 @@ public sealed class OpenApiResponseTests : IAsyncLifetime, IAsyncDisposable
         await CheckAsync(200, $"POST /cluster/backup:export?first=0&last=1&snapshot={snapshot}");
         await CheckAsync(200, $"POST /cluster/backup:changes?first=0&last=1&snapshot={snapshot}");
         await CheckAsync(200, $"POST /cluster/backup:hashes?first=0&last={ulong.MaxValue}&nodes=16&snapshot={snapshot}");
+        await CheckAsync(200, $"POST /cluster/backup:partial?first=0&last=1&backup=a&snapshot={snapshot}");
+        await CheckAsync(400, $"POST /cluster/backup:partial?first=0&last=1&backup=a/b&snapshot={snapshot}");
         await CheckAsync(400, $"POST /cluster/backup:hashes?first=0&last=1&nodes=0&snapshot={snapshot}");
         await CheckAsync(200, $"POST /cluster/backup:end?snapshot={snapshot}");
         Assert.True((await CheckAsync(200, "POST /cluster/backup:hold?id=1")).Json.GetProperty("held").GetBoolean());

@@ -5,7 +5,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>
-/// Five members with in-memory rows, for one export at a time. Every request is a step, before which a test can change the cluster.
+/// Five members, or more, with in-memory rows, for one export at a time. Every request is a step, before which a test can change the cluster.
 /// </summary>
 internal sealed class FakeExportSource : IExportSource
 {
@@ -17,9 +17,9 @@ internal sealed class FakeExportSource : IExportSource
     private readonly Dictionary<ReplicaId, LastChanges> _lastChanges = [];
     private int _flushes;
 
-    public FakeExportSource(Func<RingDocument, RingDocument>? change = null)
+    public FakeExportSource(Func<RingDocument, RingDocument>? change = null, int members = 5)
     {
-        var document = Rings.Of([.. Enumerable.Range(1, 5).Select(number => new ReplicaId((ulong)number))]) with
+        var document = Rings.Of([.. Enumerable.Range(1, members).Select(number => new ReplicaId((ulong)number))]) with
         {
             ConflictRules = [new ConflictRule([.. "strong/"u8], ConflictPolicy.Strong)],
             Partitions = [new Partition([0, 1, 2], ChangedInEpoch: 1)],
@@ -50,6 +50,7 @@ internal sealed class FakeExportSource : IExportSource
 
     public LeafShape Shape { get; } = new(10);
 
+    /// <summary>The owners' purge numbers.</summary>
     public PurgeTable Purges { get; } = new(_ => { });
 
     public HashSet<ReplicaId> Down { get; } = [];
@@ -69,13 +70,21 @@ internal sealed class FakeExportSource : IExportSource
     /// <summary>The result of a linearizable read; null if none is expected.</summary>
     public Register? Chosen { get; set; }
 
+    /// <summary>Plants a bug: the members report that they have no rows.</summary>
+    public bool HidesRowsFromSurveys { get; set; }
+
+    /// <summary>Called before each request.</summary>
+    public Action? OnStep { get; set; }
+
     public int Steps { get; private set; }
 
     public int StreamedRows { get; private set; }
 
     private static ReplicaRefusal UnverifiedDisk => new(RefusalReason.Unconfirmed, "unverified");
 
-    public bool HasSecondCopies(ReplicaId replica) => false;
+    public bool Supports(ReplicaId replica, NodeFeature feature) => feature == NodeFeature.PartitionSurveys && !IsEarlierRelease;
+
+    public byte[]? RecordOf(ReplicaId member, string key) => _rows[member].GetValueOrDefault(RowKey.Of(Encoding.UTF8.GetBytes(key)));
 
     public void BeforeStep(int step, Action change) => _events[step] = change;
 
@@ -124,15 +133,17 @@ internal sealed class FakeExportSource : IExportSource
             yield return new ReplicaRows([.. frame], IsEnd: false);
         }
 
-        yield return new ReplicaRows([], IsEnd: true);
+        yield return new ReplicaRows([], IsEnd: true) { PurgeNumber = Purges.NumberOf(default) };
     }
 
     public Task<ReplicaReply> AskAsync(ReplicaId replica, ReplicaRequest request, long ringEpoch, CancellationToken cancellation) =>
         Task.FromResult(Step(replica, isGated: request is ReplicaScan) ?? request switch
         {
             ReplicaScan when ringEpoch < PeerEpoch => new ReplicaRefusal(RefusalReason.StaleRing, "the partition has moved"),
+            ReplicaScan { SurveyEpoch: > 0 } survey => PartitionSurvey.Respond(
+                survey.SurveyEpoch, () => Ring, from => HidesRowsFromSurveys ? [] : Scan(replica, from, RowKey.End).Select(row => row.RowKey)),
             ReplicaScan scan when Scan(replica, scan.From, scan.Until) is var rows =>
-                new ReplicaRows([.. rows.Take(2)], IsEnd: rows.Count <= 2),
+                new ReplicaRows([.. rows.Take(2)], IsEnd: rows.Count <= 2) { PurgeNumber = Purges.NumberOf(default) },
             ReplicaRead when Unverified.Contains(replica) => UnverifiedDisk,
             ReplicaRead read => new ReplicaRecord(0, _rows[replica].GetValueOrDefault(RowKey.Of(read.Key.Span))),
             TreeQuery query when HasTrees => Hashes(replica, query),
@@ -145,6 +156,7 @@ internal sealed class FakeExportSource : IExportSource
     private ReplicaRefusal? Step(ReplicaId member, bool isGated)
     {
         _events.GetValueOrDefault(Steps++)?.Invoke();
+        OnStep?.Invoke();
         return Down.Contains(member) ? new ReplicaRefusal(RefusalReason.Unreachable, "the lane was lost")
             : isGated && Rebuilding.Contains(member) ? new ReplicaRefusal(RefusalReason.Rebuilding, "rebuilding")
             : null;

@@ -25,7 +25,7 @@ public sealed class LocalExportTests
     {
         _cluster.Down.UnionWith(down.Select(name => new ReplicaId((ulong)(name - 'A' + 1))));
 
-        var plan = LocalExport.Plan(_cluster.Ring, "west", _cluster.IsReachable, new DownMembers(_cluster.Down), _cluster.HasSecondCopies);
+        var plan = LocalExport.Plan(_cluster.Ring, "west", _cluster.IsReachable, new DownMembers(_cluster.Down), _ => false);
 
         Assert.Equal((isRequired, mode), (plan.IsRequired, plan.Mode));
     }

@@ -88,6 +88,20 @@ public sealed class RangeExportTests
     });
 
     [Fact]
+    public Task Deleted_key_should_not_return_whenever_an_outdated_owner_is_repaired_and_purged() => AtEveryStepAsync(async (cluster, step) =>
+    {
+        cluster.Store("k", Bytes(Old), A);
+        cluster.Store("k", Bytes(Deleted), B, C);
+        cluster.BeforeStep(step, () =>
+        {
+            cluster.Purges.TryRaise(TokenRange.All, number: 1, id: 1);
+            cluster.Remove("k", A, B, C);
+        });
+
+        Assert.Empty(await ExportAsync(cluster));
+    });
+
+    [Fact]
     public Task Write_should_be_found_whenever_its_partition_moves_away() => AtEveryStepAsync(async (cluster, step) =>
     {
         cluster.Store("k", Bytes(New), B, C);

@@ -66,7 +66,7 @@ internal sealed class KeyConfirmation(IExportSource source, BackgroundScheduler 
         TokenRange range, TokenState[] expected, List<bool> confirmed, CancellationToken cancellation)
     {
         using var buffers = new ExportBuffers();
-        var read = new RangeRead(source, range, expected, buffers, ExportedRange.LimitBytes);
+        var read = new RangeRead(source, new ExportRequest(range, Snapshot: 0, expected), buffers, ExportedRange.LimitBytes);
         var copies = await read.RunAsync(cancellation).ConfigureAwait(false);
         using var slice = scheduler.Begin(WorkClass.Backup);
         var owners = read.Ring.WriteOwnerIdsOf(read.Partition).ToList();
