@@ -18,6 +18,8 @@ internal sealed class BackupChain(BackupRepository repository, IReadOnlyList<Bac
     /// <summary>The size of all files of the chain.</summary>
     public long StoredBytes => manifests.Sum(manifest => manifest.StoredBytes);
 
+    public bool MayHaveCollections => Manifest.DecodeRing().Features.Contains(Protocol.NodeFeature.Transactions);
+
     /// <summary>Reads the backup's entries with tokens in an inclusive range, in token order and without removals.</summary>
     public async IAsyncEnumerable<BackupEntry> ReadAsync(ulong first, ulong last, [EnumeratorCancellation] CancellationToken cancellation)
     {
@@ -56,10 +58,19 @@ internal sealed class BackupChain(BackupRepository repository, IReadOnlyList<Bac
     /// <summary>Reads and checks every file of the chain, and checks that together they yield the keys that the cluster exported.</summary>
     /// <param name="onBytes">Called, from any thread, with the size of the files that were just checked.</param>
     /// <param name="cancellation">Cancels the reads.</param>
-    public async Task VerifyAsync(Action<long>? onBytes, CancellationToken cancellation)
+    public Task VerifyAsync(Action<long>? onBytes, CancellationToken cancellation) => VerifyAsync(TokenSpan.All, onBytes, cancellation);
+
+    /// <summary>The size of the files that have entries in a span.</summary>
+    public long StoredBytesIn(TokenSpan span) => SegmentsIn(span).Sum(part => part.Segment.StoredBytes);
+
+    /// <summary>Like the other overload, but reads only the indexes of the segments outside a span.</summary>
+    public async Task VerifyAsync(TokenSpan span, Action<long>? onBytes, CancellationToken cancellation)
     {
-        await SegmentCheck.RunAsync(repository, manifests.SelectMany(SegmentCheck.AllOf), onBytes, cancellation);
+        await SegmentCheck.RunAsync(repository, SegmentsIn(span), onBytes, cancellation);
         if (await DigestCheck.FindWrongAsync(repository, [.. manifests.Reverse()], cancellation) is [var wrong, ..])
             throw DigestCheck.Failure(wrong);
     }
+
+    private IEnumerable<(string Id, BackupSegment Segment)> SegmentsIn(TokenSpan span) =>
+        manifests.SelectMany(SegmentCheck.AllOf).Where(part => span.Overlaps(part.Segment.First, part.Segment.Last));
 }

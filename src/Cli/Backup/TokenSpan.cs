@@ -10,6 +10,9 @@ internal readonly record struct TokenSpan(ulong First, ulong Last)
 
     public bool Contains(ulong token) => First <= token && token <= Last;
 
+    /// <summary>The part of the span that lies before a token in it, from 0 to 1.</summary>
+    public double FractionAt(ulong token) => (double)(token - First) / (Last - First);
+
     public bool Overlaps(ulong first, ulong last) => first <= Last && First <= last;
 
     /// <summary>Splits an aligned span into that many parts of about equal size, or into fewer if it is too narrow.</summary>

@@ -31,7 +31,8 @@ internal static class BackupRestoreCommand
         };
         var dryRun = new Option<bool>("--dry-run") { Description = "Check the backup and the cluster, and change nothing" };
         var abort = new Option<bool>("--abort") { Description = "End the unfinished restore, and leave its keys. Needs no TARGET." };
-        var command = new Command("restore", Description) { location, id, at, prefix, overwrite, skip, dryRun, abort };
+        var worker = Worker.Option("restore");
+        var command = new Command("restore", Description) { location, id, at, prefix, overwrite, skip, dryRun, abort, worker };
         var key = new BackupKeyOption(command);
         var client = new ClientOptions(command, TimeSpan.FromMinutes(2), "How long to retry each request");
         command.SetAction(async (parsed, cancellation) =>
@@ -42,6 +43,7 @@ internal static class BackupRestoreCommand
                 Overwrite = parsed.GetValue(overwrite),
                 SkipExisting = parsed.GetValue(skip),
                 IsDryRun = parsed.GetValue(dryRun),
+                Worker = Worker.Parse(parsed.GetValue(worker)),
             };
             if (options is { Overwrite: true, SkipExisting: true })
                 throw CliException.Usage("--overwrite and --missing-only (--skip-existing) cannot be combined.");
@@ -90,7 +92,9 @@ internal static class BackupRestoreCommand
             yield return $"{problem} It may be from another cluster than the latest backup.";
         }
 
-        if (UnfinishedRestore.Of(latest) is { } unfinished && !report.IsRepeat)
+        // A worker may have found the restore that another one had just begun.
+        var isOwn = latest.Workers is not null && UnfinishedRestore.IsNameOf(latest.BackupId, manifest.Id);
+        if (UnfinishedRestore.Of(latest) is { } unfinished && !report.IsRepeat && !isOwn)
         {
             yield return $"An earlier restore of backup {unfinished.BackupName} did not finish. Its keys may still be missing, unless "
                 + "this restore includes them. See `akkakv status`.";

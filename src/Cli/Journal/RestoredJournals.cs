@@ -19,11 +19,22 @@ internal sealed class RestoredJournals(BackupChain chain, RestoreOptions options
 
     public bool HasBegunRepair { get; private set; }
 
+    /// <summary>True if any entry so far belongs to a journal.</summary>
+    public bool HasKeys { get; private set; }
+
     /// <summary>For a restore of only the missing keys, decides which logs stay as they are.</summary>
     public async Task SpareIntactLogsAsync(CancellationToken cancellation)
     {
-        await foreach (var entry in chain.ReadAsync(0, ulong.MaxValue, cancellation).Where(options.Selects)) Add(entry);
+        await AddAsync(options.Span, cancellation);
         await connection.SpareIntactLogsAsync(_keys, cancellation);
+    }
+
+    /// <summary>Reads the journals' keys that other workers have restored, because a log's keys are spread over all shares.</summary>
+    public async Task AddOtherSharesAsync(CancellationToken cancellation)
+    {
+        var own = options.Span;
+        if (own.First > 0) await AddAsync(new TokenSpan(0, own.First - 1), cancellation);
+        if (own.Last < ulong.MaxValue) await AddAsync(new TokenSpan(own.Last + 1, ulong.MaxValue), cancellation);
     }
 
     /// <summary>True if an entry is to be sent to the cluster. Call it once for each selected entry of the pass that counts.</summary>
@@ -74,10 +85,16 @@ internal sealed class RestoredJournals(BackupChain chain, RestoreOptions options
         return report with { Warnings = [.. report.Warnings, warning] };
     }
 
+    private async Task AddAsync(TokenSpan span, CancellationToken cancellation)
+    {
+        await foreach (var entry in chain.ReadAsync(span.First, span.Last, cancellation).Where(options.Selects)) Add(entry);
+    }
+
     private void Add(BackupEntry entry)
     {
         foreach (var row in entry.Rows.Where(row => LoadedKeys.LogOf(row.Key.Span) is not null))
         {
+            HasKeys = true;
             foreach (var version in RecordCodec.Decode(row.Record).Versions.Where(version => !version.IsTombstone))
                 _keys.Add(row.Key.Span, version.Value);
         }

@@ -17,6 +17,7 @@ internal sealed class RestoreApi(
     KvClient client, BackupManifest manifest, RestoreOptions options, RestoreResponse latest, TimeSpan timeout)
 {
     public const string NotEmptyError = "NotEmpty";
+    public const string RefusedError = "RestoreRefused";
 
     private const string Binary = "application/octet-stream";
 
@@ -29,12 +30,21 @@ internal sealed class RestoreApi(
 
     private string _backupName = manifest.Id;
 
+    public string BackupId => manifest.Id;
+
+    /// <summary>How long each request is retried.</summary>
+    public TimeSpan Timeout => timeout;
+
     /// <summary>How the operator can proceed after <see cref="NotEmptyError"/>.</summary>
     public string NotEmptyAdvice => latest.ComparesKeys
         ? "Add --missing-only to restore only the missing keys, or --overwrite to replace the keys that are in the backup."
         : "Upgrade all nodes, delete the keys, or add --overwrite to replace the keys that are in the backup.";
 
     public static CliException NotEmpty(string message, string? advice = null) => new(ExitCode.Failed, message, advice, NotEmptyError);
+
+    public static CliException NoWorkers() => new(
+        ExitCode.Failed, "Workers cannot share a restore, because a node runs an earlier release.", "Upgrade all nodes, or omit --worker.",
+        RefusedError);
 
     public static Task<RestoreResponse> ReadLatestAsync(
         KvClient client, TimeSpan timeout, bool isOptional, CancellationToken cancellation) =>
@@ -43,6 +53,8 @@ internal sealed class RestoreApi(
     /// <summary>Ends the cluster's unfinished restore, if any, and returns its latest restore.</summary>
     public static async Task<RestoreResponse> AbortAsync(KvClient client, TimeSpan timeout, CancellationToken cancellation) =>
         Read<RestoreResponse>(await client.SendAsync(Post("abort", null), timeout, cancellation));
+
+    public Task<RestoreResponse> ReadLatestAsync(CancellationToken cancellation) => SendAsync<RestoreResponse>(LatestRestore, cancellation);
 
     public JournalConnection ConnectToJournals(Terminal terminal, bool isJson) => new(client, timeout, terminal, isJson);
 
@@ -58,11 +70,11 @@ internal sealed class RestoreApi(
         SendAsync<RestoreDigestResponse>(Post($"digest?key64={Uri.EscapeDataString(key64)}&position={Text(position)}", null), cancellation);
 
     /// <summary>Returns null if the node runs an earlier release.</summary>
-    public async Task<RestoreConfirmResponse?> TryConfirmAsync(ReadOnlyMemory<byte> states, CancellationToken cancellation)
+    public async Task<RestoreConfirmResponse?> TryConfirmAsync(string run, ReadOnlyMemory<byte> states, CancellationToken cancellation)
     {
         try
         {
-            return await SendAsync<RestoreConfirmResponse>(Post("confirm", states, Binary), cancellation);
+            return await SendAsync<RestoreConfirmResponse>(Post($"confirm?run={run}", states, Binary), cancellation);
         }
         catch (CliException e) when (e.Error == "UnknownPath")
         {
@@ -73,6 +85,16 @@ internal sealed class RestoreApi(
     /// <summary>Returns the ID of a new restore.</summary>
     public async Task<long> BeginAsync(CancellationToken cancellation) =>
         (await WithoutResumingAsync(() => SendAsync<RestoreResponse>(Post("begin", Body()), cancellation))).Id!.Value;
+
+    /// <summary>Joins the running restore as a worker, or begins one.</summary>
+    public async Task<RestoreResponse> JoinAsync(RestoreWorkerBody worker, CancellationToken cancellation)
+    {
+        var joined = await SendAsync<RestoreResponse>(Post("begin", Body(worker)), cancellation);
+        return joined.Workers is null ? throw NoWorkers() : joined;
+    }
+
+    public Task<RestoreResponse> ReportAsync(long id, RestoreWorkerInfo progress, CancellationToken cancellation) =>
+        SendAsync<RestoreResponse>(Post($"report?id={Text(id)}", ApiJson.Serialize(progress)), cancellation);
 
     public Task<RestoreChunkResponse> WriteAsync(long id, ReadOnlyMemory<byte> entries, CancellationToken cancellation) =>
         SendAsync<RestoreChunkResponse>(Post($"chunk?id={Text(id)}", entries, Binary), cancellation);
@@ -100,7 +122,7 @@ internal sealed class RestoreApi(
         }
     }
 
-    private byte[] Body() => ApiJson.Serialize(new RestoreBody
+    private byte[] Body(RestoreWorkerBody? worker = null) => ApiJson.Serialize(new RestoreBody
     {
         BackupId = _backupName,
         TakenAt = manifest.StartedAt,
@@ -110,6 +132,7 @@ internal sealed class RestoreApi(
         Overwrite = options.Overwrite,
         SkipExisting = options.SkipExisting,
         SendsPagesFirst = true,
+        Worker = worker,
     });
 
     /// <summary>A cluster that is unavailable from the start is retried only briefly.</summary>

@@ -13,6 +13,12 @@ internal sealed record RestoreOptions(byte[] Prefix, int ChunkEntries)
 
     public bool IsDryRun { get; init; }
 
+    /// <summary>Null unless several processes share the restore.</summary>
+    public Worker? Worker { get; init; }
+
+    /// <summary>The tokens that this process restores.</summary>
+    public TokenSpan Span => Worker?.Share ?? TokenSpan.All;
+
     /// <summary>True if the operator has not said what to do with a key that has another value than in the backup.</summary>
     public bool RejectsConflicts => !Overwrite && !SkipExisting;
 

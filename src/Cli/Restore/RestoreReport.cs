@@ -40,7 +40,8 @@ internal sealed record RestoreReport(string BackupId, RestoreOptions Options)
     {
         // The size includes the keys that were skipped.
         var size = Options.SkipExisting && Totals.Existing > 0 ? "" : $" ({Units.Bytes(Totals.Bytes)})";
-        var keys = $"{Keys(Totals.Keys)}{size} from backup {BackupId}";
+        var share = Options.Worker is { } worker ? $" as {worker.Describe([worker.Number])}" : "";
+        var keys = $"{Keys(Totals.Keys)}{size} from backup {BackupId}{share}";
         terminal.WriteLine(Options.IsDryRun
             ? $"Would restore {keys}. The backup is intact, and nothing was changed."
             : $"Restored {keys} in {Units.Seconds(Elapsed.TotalSeconds)}.");
@@ -78,6 +79,7 @@ internal sealed record RestoreReport(string BackupId, RestoreOptions Options)
         json.WriteNumber("verifySeconds", Math.Round(Verifying.TotalSeconds, 3));
         json.WriteNumber("seconds", Math.Round(Elapsed.TotalSeconds, 3));
         BackupCommand.WriteArray(json, "users", Finished?.Users ?? [], json.WriteStringValue);
+        BackupCommand.WriteArray(json, "hintedNodes", Totals.HintedNodes, json.WriteStringValue);
         Journals.WriteJson(json);
         BackupCommand.WriteLocal(json, Local);
         BackupCommand.WriteArray(json, "warnings", [.. AllWarnings()], json.WriteStringValue);
@@ -94,6 +96,12 @@ internal sealed record RestoreReport(string BackupId, RestoreOptions Options)
             yield return $"The restore {(Options.IsDryRun ? "would bring" : "brought")} back {Collections(Totals.Collections)}. "
                 + "A collection that was emptied is a missing key, so a drained queue gets its jobs again. "
                 + "Use --prefix to restore only other keys.";
+        }
+
+        if (!Totals.HintedNodes.IsEmpty)
+        {
+            yield return $"These nodes were down, and receive the restored keys when they return: {string.Join(", ", Totals.HintedNodes)}. "
+                + "Until then, those keys have fewer replicas.";
         }
 
         if (Totals.Damaged > 0)

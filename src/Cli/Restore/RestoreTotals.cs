@@ -34,6 +34,9 @@ internal sealed record RestoreTotals
 
     public long Damaged { get; init; }
 
+    /// <inheritdoc cref="RestoreChunkResponse.HintedNodes"/>
+    public ImmutableSortedSet<string> HintedNodes { get; init; } = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
+
     public RestoreTotals Add(RestoreChunkResponse chunk, int bytes) => new()
     {
         Keys = Keys + chunk.Keys,
@@ -47,6 +50,7 @@ internal sealed record RestoreTotals
         Collections = Collections + chunk.Collections,
         ExistingCollections = ExistingCollections + chunk.ExistingCollections,
         Damaged = Damaged + chunk.Damaged,
+        HintedNodes = HintedNodes.Union(chunk.HintedNodes ?? []),
     };
 
     /// <summary>Adds the entries that an earlier run has stored.</summary>

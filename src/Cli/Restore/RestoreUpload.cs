@@ -23,15 +23,22 @@ internal sealed class RestoreUpload(
 
     private readonly Queue<(Task<RestoreChunkResponse> Stored, ArrayBufferWriter<byte> Entries, ulong LastToken)> _inFlight = new();
     private ulong _lastAdded;
-    private ulong _lastAcknowledged;
+    private ulong _lastAcknowledged = options.Span.First;
 
     public Func<BackupEntry, bool> Selects { get; init; } = options.Selects;
 
-    /// <summary>The share of the backup that the cluster has acknowledged, from 0 to 1.</summary>
-    public double Progress => (double)Volatile.Read(ref _lastAcknowledged) / ulong.MaxValue;
+    /// <summary>The part of the span that the cluster has acknowledged, from 0 to 1.</summary>
+    public double Progress => options.Span.FractionAt(Volatile.Read(ref _lastAcknowledged));
 
     /// <summary>What the cluster has acknowledged.</summary>
     public RestoreTotals Totals { get; private set; } = new();
+
+    /// <summary>Like <see cref="RunAsync"/>, but shows the progress, which ends with a verb such as "restored".</summary>
+    public Task ShowAsync(Terminal terminal, bool isJson, string verb, CancellationToken cancellation) => BackupDisplay.FollowAsync(
+        terminal,
+        isJson,
+        RunAsync(cancellation),
+        () => (Progress, $"{RestoreReport.Keys(Totals.Keys)}, {Units.Bytes(Totals.Bytes)} {verb}"));
 
     /// <summary>Completes once all entries are acknowledged.</summary>
     public async Task RunAsync(CancellationToken cancellation)
@@ -40,7 +47,7 @@ internal sealed class RestoreUpload(
         try
         {
             var (chunk, entries) = (NewChunk(), 0);
-            await foreach (var entry in chain.ReadAsync(0, ulong.MaxValue, stop.Token))
+            await foreach (var entry in chain.ReadAsync(options.Span.First, options.Span.Last, stop.Token))
             {
                 if (!Selects(entry)) continue;
                 if (entries == options.ChunkEntries || (entries > 0 && chunk.WrittenCount + entry.Encoded.Length > ChunkBytes))
@@ -57,7 +64,7 @@ internal sealed class RestoreUpload(
             if (_inFlight.Count == ChunksInFlight) await CompleteOldestAsync(stop.Token);
             if (entries > 0) Send(chunk, stop.Token);
             while (_inFlight.Count > 0) await CompleteOldestAsync(stop.Token);
-            Volatile.Write(ref _lastAcknowledged, ulong.MaxValue);
+            Volatile.Write(ref _lastAcknowledged, options.Span.Last);
         }
         finally
         {

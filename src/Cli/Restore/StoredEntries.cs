@@ -6,7 +6,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Cli;
 
-/// <summary>The entries that earlier runs of a restore have stored, and that every owner still holds unchanged.</summary>
+/// <summary>The entries that earlier runs of a restore have stored, and that the owners still hold unchanged.</summary>
 /// <remarks>The position of an interrupted run only limits the search. An entry is left out only if the cluster confirms it.</remarks>
 /// <param name="chain">The backup.</param>
 /// <param name="options">Selects the entries.</param>
@@ -26,6 +26,7 @@ internal sealed class StoredEntries(BackupChain chain, RestoreOptions options, R
     /// <summary>Every candidate in these ranges is confirmed.</summary>
     private readonly List<(ulong First, ulong Last)> _ranges = [];
     private readonly HashSet<Guid> _collections = [];
+    private readonly string _run = Guid.NewGuid().ToString("N");
     private bool _isPreviousConfirmed;
 
     /// <summary>The backup's IDs of the confirmed collections that have pages.</summary>
@@ -43,16 +44,18 @@ internal sealed class StoredEntries(BackupChain chain, RestoreOptions options, R
     public async Task FindAsync(IReadOnlyList<RestorePartInfo> parts, CancellationToken cancellation)
     {
         var ends = parts.Select(part => ulong.Parse(part.Position, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture)).ToList();
+        if (ends[^1] <= options.Span.First) return;
+        var searched = options.Span with { Last = Math.Min(options.Span.Last, ends[^1] - 1) };
         List<Candidate> batch = [];
         var batchBytes = 0L;
-        await foreach (var entry in chain.ReadAsync(0, ends[^1] - 1, cancellation).Where(options.Selects))
+        await foreach (var entry in chain.ReadAsync(searched.First, searched.Last, cancellation).Where(options.Selects))
         {
             if (RecordOf(entry) is not { } record) continue;
             var isFull = batch.Count >= options.ChunkEntries || batchBytes >= RequestBytes;
             if (batch.Count == ExportedRange.MaximumKnownStates || (isFull && (batch[^1].State.Token ^ entry.Token) >> LeafTokenBits != 0))
             {
                 if (!await TryConfirmAsync(batch, cancellation)) return;
-                Progress = (double)entry.Token / ends[^1];
+                Progress = searched.FractionAt(entry.Token);
                 batch.Clear();
                 batchBytes = 0;
             }
@@ -97,7 +100,7 @@ internal sealed class StoredEntries(BackupChain chain, RestoreOptions options, R
     {
         var states = new ArrayBufferWriter<byte>(batch.Count * TokenState.Bytes);
         foreach (var candidate in batch) candidate.State.WriteTo(states);
-        if (await api.TryConfirmAsync(states.WrittenMemory, cancellation) is not { } response) return false;
+        if (await api.TryConfirmAsync(_run, states.WrittenMemory, cancellation) is not { } response) return false;
         var bits = new BitArray(Convert.FromBase64String(response.Confirmed64));
         foreach (var (index, candidate) in batch.Index())
         {

@@ -115,6 +115,9 @@ public enum NodeFeature
     /// <summary>A node reports the partitions of which it has rows, for a backup. No ring requires this feature.</summary>
     PartitionSurveys = 46,
 
+    /// <summary>A node keeps the progress of each worker of a shared restore. No ring requires this feature.</summary>
+    SharedRestores = 47,
+
     /// <summary>
     /// The node acknowledges no sloppy write with W=2 that only two nodes without a common partition hold. A node reports this feature only
     /// while automatic replacement is on, and no ring requires it.

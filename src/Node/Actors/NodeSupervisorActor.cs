@@ -168,6 +168,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
             _node, _disk, _parts.Repairs, _parts.Background, replicas, _peers, settler,
             range => handoff.Tell(new StrayCopiesFound(range.First)));
         handoff = Context.ActorOf(HandoffActor.Props(_node, _disk, _peers, repair, replicas, _parts.Background), "handoff");
+        _path.Handoff = handoff;
         var antiEntropy = Context.ActorOf(
             AntiEntropyActor.Props(_node, _disk, _peers, _life, _parts.Repairs, repair, replicas, _parts.Moves.Log), "repair");
         _ringSubscribers.Add(antiEntropy);
@@ -197,7 +198,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
     {
         var exportSource = new NodeExportSource(_parts, _path, streams, replicas, stage.Repair.Server);
         var restores = new RestoreCoordinator(
-            _node, _disk, _peers, (request, timeout) => _parts.Traffic.Router.AskAsync(request, timeout), _parts.RingChanges, streams,
+            _node, _peers, (request, timeout) => _parts.Traffic.Router.AskAsync(request, timeout), _parts.RingChanges, streams,
             replicas.AskAsync, _parts.Reports, _parts.Backups.LastRestore, _parts.Transactions)
         {
             Confirmation = new KeyConfirmation(exportSource, _parts.Background),

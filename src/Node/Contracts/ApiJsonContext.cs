@@ -51,6 +51,7 @@ namespace AkkaKv.Node;
 [JsonSerializable(typeof(RestoreConfirmResponse))]
 [JsonSerializable(typeof(RestoreDigestResponse))]
 [JsonSerializable(typeof(RestoreResponse))]
+[JsonSerializable(typeof(RestoreWorkerInfo))]
 [JsonSerializable(typeof(PlanResponse))]
 [JsonSerializable(typeof(RingResponse))]
 [JsonSerializable(typeof(RulesResponse))]

@@ -27,6 +27,9 @@ internal sealed record RestoreBody
 
     [Description("Promises to send the anchors of Redis collections first, then their pages, and then all other keys.")]
     public bool SendsPagesFirst { get; set; }
+
+    [Description("For begin: joins the running restore if it has the same backup and options, and a place for this worker.")]
+    public RestoreWorkerBody? Worker { get; set; }
 }
 
 [Description("The state of a restore.")]
@@ -59,7 +62,7 @@ internal sealed record RestoreResponse
     [Description("For check and begin: whether the request repeats an unfinished restore. Earlier releases omit it, and resume instead.")]
     public bool? IsRepeat { get; set; }
 
-    [Description("For check: the token ranges that the runs of the repeated restore have stored, in order. Earlier releases omit them.")]
+    [Description("For check, and for a worker's begin: the token ranges that earlier runs have stored. Earlier releases omit them.")]
     public IReadOnlyList<RestorePartInfo>? Parts { get; set; }
 
     [Description("Whether all nodes can keep existing keys, as skipExisting requires. Earlier releases cannot, and omit it.")]
@@ -67,6 +70,12 @@ internal sealed record RestoreResponse
 
     [Description("Whether all nodes can store Redis collections. Earlier releases cannot, and omit it.")]
     public bool RestoresCollections { get; set; }
+
+    [Description("Whether several workers can share a restore. Earlier releases omit it.")]
+    public bool SupportsWorkers { get; set; }
+
+    [Description("The progress of each worker. Absent unless the restore is shared.")]
+    public IReadOnlyList<RestoreWorkerInfo>? Workers { get; set; }
 
     [Description("For GET: the backups of all unfinished restores, oldest first. Absent if there are none.")]
     public IReadOnlyList<string>? UnfinishedBackupIds { get; set; }
@@ -133,6 +142,9 @@ internal sealed record RestoreChunkResponse
 
     [Description("The number of Redis collections that were skipped because the backup has no pages of their own.")]
     public int Damaged { get; set; }
+
+    [Description("The owners that are down, and receive the keys through hinted handoff. Absent if none.")]
+    public IReadOnlyList<string>? HintedNodes { get; set; }
 }
 
 [Description("A step in computing the digest of a Redis collection's elements.")]

@@ -76,6 +76,23 @@ public sealed class JournalCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task Workers_should_return_an_actor_to_the_backup_but_reject_missing_only()
+    {
+        await using var cluster = await InProcessCluster.StartAsync(1);
+        await CountAsync(cluster.Client, increments: 3);
+        await cluster.JsonAsync("backup", "create", _folder.Path);
+        await CountAsync(cluster.Client, increments: 7);
+
+        var missing = await Task.WhenAll(Enumerable.Range(1, 2).Select(
+            number => cluster.RunAsync("backup", "restore", _folder.Path, "--missing-only", "--dry-run", "--worker", $"{number}/2")));
+        var runs = await BackupWorkers.RunAsync(cluster, count: 3, "restore", _folder.Path, "--overwrite");
+
+        Assert.Contains(missing, run => run.ExitCode == ExitCode.Usage);
+        Assert.Equal(1, runs[0].Json.GetProperty("journals")[0].GetProperty("rolledBack").GetProperty("count").GetInt32());
+        Assert.Equal(12, await CountAsync(cluster.Client, increments: 9));
+    }
+
+    [Fact]
     public async Task Export_should_keep_the_state_of_an_actor_that_deletes_its_events_meanwhile()
     {
         await using var source = await InProcessCluster.StartAsync(1);

@@ -49,7 +49,7 @@ internal sealed class SharedBackup(
                 // A commit ends the snapshot and deletes the workers' files, so any step of the other workers can fail.
                 var hasPlan = (await WorkerFiles.ListAsync(repository, cancellation)).HasPlanOf(backup);
                 if (await FindCommittedAsync(backup, cancellation) is { } committed) return (committed, plan.IsResumed);
-                var mustStartOver = !hasPlan || e.Error is BackupErrors.SnapshotLost or RangeDownload.ParentError or "BackupReplaced";
+                var mustStartOver = !hasPlan || e.Error is BackupErrors.SnapshotLost or RangeDownload.ParentError or WorkerHeartbeat.ReplacedError;
                 if (mustStartOver || LocalFallback.IsCausedByReplicas(e)) planner.Abandoned = backup;
                 if (!mustStartOver || attempt == SnapshotBackup.Attempts) throw;
                 planner.IsFull |= e.Error == RangeDownload.ParentError;
@@ -155,5 +155,5 @@ internal sealed class SharedBackup(
         ExitCode.Unavailable,
         $"This worker's share is stored, but backup {backup.Id} is unfinished: there was no sign of {worker.Describe(silent)} for "
         + $"{Units.Seconds(timeout.TotalSeconds)}.",
-        $"Run {worker.Describe(silent)} to complete the backup.", "WorkerMissing");
+        $"Run {worker.Describe(silent)} to complete the backup.", Worker.MissingError);
 }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using AkkaKv.Node;
 
 namespace AkkaKv.Cli;
 
@@ -8,7 +9,9 @@ namespace AkkaKv.Cli;
 /// <param name="Count">The number of workers.</param>
 internal sealed record Worker(int Number, int Count)
 {
-    public const int Limit = 64;
+    public const int Limit = RestoreWorkerBody.Limit;
+
+    public const string MissingError = "WorkerMissing";
 
     public static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(2);
 

@@ -7,11 +7,13 @@ namespace AkkaKv.Cli;
 /// <param name="time">The clock.</param>
 internal sealed class WorkerHeartbeat(BackupRepository repository, BackupManifest backup, Worker worker, TimeProvider time)
 {
+    public const string ReplacedError = "BackupReplaced";
+
     private readonly string _name = WorkerFiles.HeartbeatOf(backup, worker.Number);
 
     /// <summary>The error for a backup that has been committed or replaced by another process.</summary>
     public static CliException PlanGone(BackupManifest backup) => new(
-        ExitCode.Unavailable, $"Another run has replaced backup {backup.Id}, so this worker starts over.", error: "BackupReplaced");
+        ExitCode.Unavailable, $"Another run has replaced backup {backup.Id}, so this worker starts over.", error: ReplacedError);
 
     public Task SendAsync(CancellationToken cancellation) => repository.Target.WriteAsync(_name, "\n"u8.ToArray(), cancellation);
 

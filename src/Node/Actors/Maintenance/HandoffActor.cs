@@ -17,7 +17,7 @@ internal sealed record StrayCopiesFound(Token First) : INoSerializationVerificat
 /// Tick               sends changed reports, measures the lag, and replays, collapses and takes over hints
 /// PeerOpened         sends that member a HintReport
 /// StrayCopiesFound   from a purge that they block: hands the copies off to the owners, then removes them
-/// ReplicaWork        a DelegatedHint from a leaving member: stores it
+/// ReplicaWork        a DelegatedHint from a leaving member or a restore: stores it
 /// Completed          a step has ended
 /// </code>
 /// </remarks>

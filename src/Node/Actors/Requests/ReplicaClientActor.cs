@@ -10,7 +10,7 @@ namespace AkkaKv.Node;
 /// </summary>
 /// <remarks>
 /// <code>
-/// ReplicaClientRequest   -> a store or a lane
+/// ReplicaClientRequest   -> a store, a lane or the handoff actor
 /// WorkResponse           completes the request; a late response is ignored
 /// Batch                  of ReplicaClientRequest or WorkResponse
 /// PeerLost               fails the requests in flight to that peer
@@ -76,6 +76,8 @@ internal sealed class ReplicaClientActor : ReceiveActor
         var deadline = Now + (long)request.Limit.TotalMilliseconds;
         _inFlight.Add(number, (request, deadline));
         if (request.Store is { } store) path.Stores[store].Tell(new ReplicaWork(number, request.Request, deadline), Self);
+        else if (request.Request is DelegatedHint hint && request.Replica == _node.Self)
+            path.Handoff.Tell(new ReplicaWork(number, hint, deadline), Self);
         else _replicas.Enqueue(request.Replica, number, request.Request, deadline, request.RingEpoch);
     }
 

@@ -16,6 +16,8 @@ internal static class RestoreEndpoints
     /// <summary>Holds the largest ring in base64.</summary>
     private const int BodyLimitBytes = 16 << 20;
 
+    private const int ReportLimitBytes = 4 << 10;
+
     private delegate Task<T> StepHandler<T>(HttpContext http, NodeParts node, RestoreCoordinator restores);
 
     public static HttpRoute[] Routes =>
@@ -28,12 +30,15 @@ internal static class RestoreEndpoints
         Step("digest", DigestAsync, "Compute part of the digest of a Redis collection, without changing anything", body: null,
             () => [Required("key64", "The key, in base64."), Required("position", "0, or the last next.", ApiType.Integer)])
             with { IsTransfer = true },
-        Step("confirm", ConfirmAsync, "Find the keys that every owner already holds, without changing anything", ApiContent.Binary)
+        Step("confirm", ConfirmAsync, "Find the keys that the owners already hold, without changing anything", ApiContent.Binary,
+            () => [new("run", "A new name for the requests of one run. With it, each member is asked only once for its stray copies.")])
             with { IsTransfer = true },
         Step("begin", BeginAsync, "Begin a restore, which replaces any unfinished one", ApiContent.Json<RestoreBody>()),
         Step("chunk", WriteAsync, "Store backup entries on their owners", ApiContent.Binary, () => [Id]) with { IsTransfer = true },
         Step("checkpoint", CheckpointAsync, "Save the progress of a restore", body: null,
             () => [Id, Required("position", "A token in hexadecimal. All lower tokens have been restored.")]) with { IsTransfer = true },
+        Step("report", ReportAsync, "Save the progress of one worker of a restore", ApiContent.Json<RestoreWorkerInfo>(), () => [Id])
+            with { IsTransfer = true },
         Step("finish", FinishAsync, "Restore the users and complete a restore", ApiContent.Json<RestoreBody>(), () => [Id]),
         Step("abort", AbortAsync, "End the unfinished restore, if there is one", body: null),
     ];
@@ -63,8 +68,7 @@ internal static class RestoreEndpoints
         return Describe(node, repeated) with
         {
             IsRepeat = repeated is not null,
-            Parts = repeated?.Parts.Select(part => new RestorePartInfo { Id = part.Id, Position = new Token(part.Position).ToString() })
-                .ToList(),
+            Parts = Describe(repeated?.Parts),
             Rules = [.. restores.RulesAfter(request).Select(ChangeEndpoints.Describe)],
         };
     }
@@ -98,8 +102,14 @@ internal static class RestoreEndpoints
 
     private static async Task<RestoreConfirmResponse> ConfirmAsync(HttpContext http, NodeParts node, RestoreCoordinator restores)
     {
+        var run = http.Request.Query["run"].ToString() switch
+        {
+            "" => null,
+            var name when BackupIdText.IsValid(name) => name,
+            _ => throw new BadHttpInput($"'run' must have 1 to {BackupIdText.MaximumLength} letters, digits and hyphens."),
+        };
         var confirmed = await WithBodyAsync(
-            http, ExportedRange.MaximumKnownBytes, "states", read => restores.ConfirmAsync(read, http.RequestAborted))
+            http, ExportedRange.MaximumKnownBytes, "states", read => restores.ConfirmAsync(run, read, http.RequestAborted))
             .ConfigureAwait(false);
         var bits = new byte[(confirmed.Length + 7) / 8];
         new BitArray(confirmed).CopyTo(bits, 0);
@@ -110,7 +120,8 @@ internal static class RestoreEndpoints
     {
         var request = await ReadRequestAsync(http).ConfigureAwait(false);
         var (state, isRepeat) = await restores.BeginAsync(request, http.RequestAborted).ConfigureAwait(false);
-        return Describe(node, state) with { IsRepeat = isRepeat };
+        var parts = request.Worker is { } claim ? state.Workers![claim.Number - 1].EarlierParts : null;
+        return Describe(node, state) with { IsRepeat = isRepeat, Parts = Describe(parts) };
     }
 
     private static Task<RestoreChunkResponse> WriteAsync(HttpContext http, NodeParts node, RestoreCoordinator restores) =>
@@ -151,9 +162,26 @@ internal static class RestoreEndpoints
 
     private static async Task<RestoreResponse> CheckpointAsync(HttpContext http, NodeParts node, RestoreCoordinator restores)
     {
-        if (!ulong.TryParse(http.Request.Query["position"], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var position))
-            throw new BadHttpInput("'position' must be a token of up to 16 hexadecimal digits.");
+        var position = TokenOf(http.Request.Query["position"], "position");
         return Describe(node, await restores.CheckpointAsync(IdOf(http), position).ConfigureAwait(false));
+    }
+
+    private static async Task<RestoreResponse> ReportAsync(HttpContext http, NodeParts node, RestoreCoordinator restores)
+    {
+        var json = await RequestBody.ReadAsync(http.Request, ReportLimitBytes, (bytes, limit) => new RequestTooLarge(bytes, limit))
+            .ConfigureAwait(false);
+        var report = ParseReport(json);
+        if (!Enum.IsDefined((RestoreStage)report.Stage)) throw new BadHttpInput($"'stage' must be 0 to {(int)RestoreStage.KeysStored}.");
+        var progress = new WorkerProgress
+        {
+            Session = report.Session,
+            Sequence = report.Sequence,
+            Stage = (RestoreStage)report.Stage,
+            First = TokenOf(report.First, "first"),
+            Position = TokenOf(report.Position, "position"),
+            HasJournals = report.HasJournals,
+        };
+        return Describe(node, await restores.ReportAsync(IdOf(http), report.Number, progress).ConfigureAwait(false));
     }
 
     private static async Task<RestoreResponse> FinishAsync(HttpContext http, NodeParts node, RestoreCoordinator restores)
@@ -202,6 +230,32 @@ internal static class RestoreEndpoints
             ? id
             : throw new BadHttpInput("'id' must be the ID that the restore received when it began.");
 
+    private static ulong TokenOf(string? text, string name) =>
+        ulong.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var token)
+            ? token
+            : throw new BadHttpInput($"'{name}' must be a token of up to 16 hexadecimal digits.");
+
+    private static RestoreWorkerInfo ParseReport(ReadOnlySpan<byte> json)
+    {
+        try
+        {
+            return ApiJson.Deserialize<RestoreWorkerInfo>(json);
+        }
+        catch (FormatException e)
+        {
+            throw new BadHttpInput($"The request does not describe a worker's progress: {e.Message}");
+        }
+    }
+
+    private static WorkerClaim ClaimOf(RestoreWorkerBody worker)
+    {
+        if (worker.Number < 1 || worker.Number > worker.Count || worker.Count > RestoreWorkerBody.Limit)
+            throw new BadHttpInput($"A worker's 'number' must be from 1 to its 'count', which must be at most {RestoreWorkerBody.Limit}.");
+        if (!BackupIdText.IsValid(worker.Session))
+            throw new BadHttpInput($"A worker's 'session' must have 1 to {BackupIdText.MaximumLength} letters, digits and hyphens.");
+        return new WorkerClaim(worker.Number, worker.Count, worker.Session, worker.JoinsOnly);
+    }
+
     private static async Task<RestoreRequest> ReadRequestAsync(HttpContext http)
     {
         var json = await RequestBody.ReadAsync(http.Request, BodyLimitBytes, (bytes, limit) => new RequestTooLarge(bytes, limit))
@@ -221,6 +275,7 @@ internal static class RestoreEndpoints
             {
                 SkipExisting = body.SkipExisting,
                 SendsPagesFirst = body.SendsPagesFirst,
+                Worker = body.Worker is { } worker ? ClaimOf(worker) : null,
             };
         }
         catch (Exception e) when (e is FormatException or InvalidDataException or ArgumentException)
@@ -246,8 +301,23 @@ internal static class RestoreEndpoints
             Collections = chunk.Collections.Count,
             ExistingCollections = chunk.Collections.Intersect(existing.Select(key => key.Row)).Count(),
             Damaged = chunk.Damaged,
+            HintedNodes = outcome.HintedNodes.Count > 0 ? outcome.HintedNodes : null,
         };
     }
+
+    private static List<RestorePartInfo>? Describe(StoredPart[]? parts) =>
+        parts?.Select(part => new RestorePartInfo { Id = part.Id, Position = new Token(part.Position).ToString() }).ToList();
+
+    private static RestoreWorkerInfo Describe(WorkerProgress worker, int index) => new()
+    {
+        Number = index + 1,
+        Session = worker.Session,
+        Sequence = worker.Sequence,
+        Stage = (int)worker.Stage,
+        First = new Token(worker.First).ToString(),
+        Position = new Token(worker.Position).ToString(),
+        HasJournals = worker.HasJournals,
+    };
 
     private static RestoreResponse Describe(NodeParts node, RestoreState? state)
     {
@@ -257,6 +327,7 @@ internal static class RestoreEndpoints
             RevisionFloor = ring.Document.RevisionFloor,
             ComparesKeys = node.Backups.Restores!.ComparesKeys,
             RestoresCollections = node.Transactions.Engine.IsSupported,
+            SupportsWorkers = node.Backups.Restores.SupportsWorkers,
         };
         return state is null ? response : response with
         {
@@ -271,6 +342,7 @@ internal static class RestoreEndpoints
             Overwrite = state.Overwrite,
             StartedAt = state.StartedAt,
             Position = new Token(state.Position).ToString(),
+            Workers = state.Workers?.Select((worker, index) => Describe(worker, index)).ToList(),
         };
     }
 }

@@ -95,7 +95,7 @@ internal sealed class StrayCopies(HintIndex hints, ReplicaId self, ICopySide sid
             await TryStoreRangeAsync(target, new HintedRange(tokens.First, tokens.Last, oldestAt)).ConfigureAwait(false);
     }
 
-    /// <summary>Stores the hint of a leaving member. Returns <see cref="ReplicaStored"/> once it is durable, or a rejection.</summary>
+    /// <summary>Stores a hint for another member. Returns <see cref="ReplicaStored"/> once it is durable, or a rejection.</summary>
     public async Task<ReplicaReply> AcceptAsync(DelegatedHint hint)
     {
         var tokens = new TokenRange(new Token(hint.FirstToken), new Token(hint.LastToken));

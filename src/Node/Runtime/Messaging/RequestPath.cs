@@ -38,6 +38,9 @@ internal sealed class RequestPath
     /// <summary>The <see cref="WatchActor"/>.</summary>
     public IActorRef Watches { get; set; } = ActorRefs.Nobody;
 
+    /// <summary>The <see cref="HandoffActor"/>.</summary>
+    public IActorRef Handoff { get; set; } = ActorRefs.Nobody;
+
     /// <summary>Runs the watches that actors send to the router.</summary>
     public IActorRef Subscriptions { get; init; } = ActorRefs.Nobody;
 

@@ -269,7 +269,7 @@ public sealed class RestoreEndpointsTests(RestoreEndpointsTests.Fixture fixture)
 
             var refused = await Http.PostAsync("/cluster/restore:check", BodyOf(request));
 
-            Assert.Contains("are down or read-only: n2.", refused.Text, StringComparison.Ordinal);
+            Assert.Contains("are read-only: n2.", refused.Text, StringComparison.Ordinal);
         }
         finally
         {
@@ -318,20 +318,16 @@ public sealed class RestoreEndpointsTests(RestoreEndpointsTests.Fixture fixture)
     }
 
     [Fact]
-    public async Task Chunk_should_fail_until_every_owner_is_up()
+    public async Task Owner_that_is_down_should_get_the_restored_keys_through_a_hint()
     {
-        var id = await BeginAsync(Request(prefix: "down/", overwrite: true));
-        var chunk = Chunk(("down/1", RecordOf("a")));
+        await Http.PutAsync("/kv/down/1?w=all", "replaced");
         await _cluster[2].StopAsync();
         try
         {
             await Eventually.HoldsAsync(async () => await TestCluster.UpAsync(_cluster[0]) == 2, "n1 sees that n3 is down");
-            var (status, body) = await PostChunkAsync(id, chunk);
-            var refused = await Http.PostAsync("/cluster/restore:check", BodyOf(Request(prefix: "down/")));
+            var id = await BeginAsync(Request(prefix: "down/", overwrite: true));
 
-            Assert.Equal(HttpStatusCode.ServiceUnavailable, status);
-            Assert.StartsWith("n3 did not store", ApiJson.Deserialize<ErrorResponse>(body).Message, StringComparison.Ordinal);
-            Assert.Contains("are down or read-only: n3.", refused.Message, StringComparison.Ordinal);
+            Assert.Equal(["n3"], (await WriteAsync(id, Chunk(("down/1", RecordOf("a"))))).HintedNodes!);
         }
         finally
         {
@@ -339,7 +335,11 @@ public sealed class RestoreEndpointsTests(RestoreEndpointsTests.Fixture fixture)
             await _cluster.ConnectedAsync();
         }
 
-        Assert.Equal(1, (await WriteAsync(id, chunk)).Keys);
+        var returned = _cluster[2].Running.Parts;
+        await Eventually.HoldsAsync(
+            () => new StoreRows(returned.Disk.Stores).Get(RowKey.Of("down/1"u8)) is { } record
+                && RecordCodec.Decode(record).Versions is [{ Value.Span: [(byte)'a'] }],
+            "n3 has only the restored value");
     }
 
     private Task<ClientReply> SendAsync(IProtocolMessage request) => Parts.Traffic.Router.AskAsync(request, TimeSpan.FromSeconds(30));

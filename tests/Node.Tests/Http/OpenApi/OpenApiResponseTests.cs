@@ -154,6 +154,13 @@ public sealed class OpenApiResponseTests : IAsyncLifetime, IAsyncDisposable
         await CheckAsync(200, "POST /cluster/restore:confirm");
         await CheckAsync(200, $"POST /cluster/restore:finish?id={id}", body);
         await CheckAsync(200, "POST /cluster/restore:compare");
+        var shared = body.Insert(1, """ "worker":{"number":1,"count":2,"session":"a","joinsOnly":false}, """);
+        id = (await CheckAsync(200, "POST /cluster/restore:begin", shared)).Json.GetProperty("id").GetInt64();
+        const string Progress = """{"number":1,"session":"a","sequence":1,"stage":4,"first":"0","position":"ff","hasJournals":false}""";
+        await CheckAsync(200, $"POST /cluster/restore:report?id={id}", Progress);
+        await CheckAsync(409, $"POST /cluster/restore:report?id={id}", Progress.Replace("\"a\"", "\"b\"", StringComparison.Ordinal));
+        await CheckAsync(400, $"POST /cluster/restore:report?id={id}", Progress.Replace("ff", "zz", StringComparison.Ordinal));
+        await CheckAsync(409, $"POST /cluster/restore:finish?id={id}", body);
         await CheckAsync(200, "POST /cluster/restore:abort");
     }
 

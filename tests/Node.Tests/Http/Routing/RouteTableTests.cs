@@ -67,8 +67,9 @@ public sealed class RouteTableTests
     public void Only_routes_that_a_salvage_backup_or_restore_repeats_should_be_audited_as_transfers() => Assert.Equal(
         [
             "/cluster/salvage:compare", "/cluster/salvage:merge",
-            "/cluster/backup:export", "/cluster/backup:changes", "/cluster/backup:partial", "/cluster/backup:hashes", "/cluster/restore:compare", "/cluster/restore:digest",
-            "/cluster/restore:confirm", "/cluster/restore:chunk", "/cluster/restore:checkpoint",
+            "/cluster/backup:export", "/cluster/backup:changes", "/cluster/backup:partial", "/cluster/backup:hashes",
+            "/cluster/restore:compare", "/cluster/restore:digest",
+            "/cluster/restore:confirm", "/cluster/restore:chunk", "/cluster/restore:checkpoint", "/cluster/restore:report",
         ],
         RouteTable.All.Where(route => route.IsTransfer).Select(route => route.Pattern));
 

@@ -43,9 +43,26 @@ public sealed class KeyConfirmationTests
     }
 
     [Fact]
-    public async Task Confirmation_should_need_every_owner()
+    public async Task Confirmation_should_do_without_an_owner_that_is_down()
     {
         _cluster.Down.Add(C);
+        _cluster.Remove(Keys[30], B);
+
+        Assert.Equal([30], await FindUnconfirmedAsync(predictsHashes: true));
+    }
+
+    [Fact]
+    public async Task No_key_should_be_confirmed_if_the_members_that_are_down_could_hold_its_delete()
+    {
+        _cluster.Down.UnionWith([C, E]);
+
+        Assert.Equal(Keys.Length, (await FindUnconfirmedAsync(predictsHashes: true)).Count);
+    }
+
+    [Fact]
+    public async Task Confirmation_should_need_every_owner_that_is_up()
+    {
+        _cluster.Rebuilding.Add(C);
 
         Assert.True((await Assert.ThrowsAsync<RestoreException>(() => FindUnconfirmedAsync(predictsHashes: true))).IsTransient);
     }
@@ -57,7 +74,7 @@ public sealed class KeyConfirmationTests
         var record = RecordCodec.Decode(Backup);
         var states = Keys.Select(Encoding.UTF8.GetBytes).Select(key => new TokenState(
             Token.Of(key).Value, RestoredValue.DigestOf(key, record), predictsHashes ? RestoredValue.HashOf(key, record, RestoreId) : 0));
-        var confirmed = await new KeyConfirmation(_cluster, BackgroundScheduler.Unlimited).RunAsync([.. states], CancellationToken.None);
+        var confirmed = await new KeyConfirmation(_cluster, BackgroundScheduler.Unlimited).RunAsync([.. states], "run", CancellationToken.None);
         return [.. Enumerable.Range(0, Keys.Length).Where(index => !confirmed[index])];
     }
 }

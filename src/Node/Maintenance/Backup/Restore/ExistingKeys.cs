@@ -16,16 +16,17 @@ internal sealed record ExistingKey(ReplicaRow Row, bool IsConflict)
 }
 
 /// <summary>Finds the keys of a chunk that the cluster already has. Thread-safe.</summary>
+/// <param name="owners">Tells which owners are up.</param>
 /// <param name="send">Sends requests to replicas.</param>
 /// <param name="ask">Sends a client request to this node's router.</param>
-internal sealed class ExistingKeys(SendToReplica send, Func<IProtocolMessage, Task<ClientReply>> ask)
+internal sealed class ExistingKeys(RestoreOwners owners, SendToReplica send, Func<IProtocolMessage, Task<ClientReply>> ask)
 {
     private const int ConcurrentPartitions = 4;
 
     /// <summary>For each partition. The total stays well below the lowest limit of admission control.</summary>
     private const int ConcurrentReads = 16;
 
-    /// <summary>Reads from all owners, because a write may have reached only one of them.</summary>
+    /// <summary>Reads from all owners if they are up, because a write may have reached only one of them.</summary>
     /// <returns>The keys in token order.</returns>
     /// <exception cref="RestoreException">A key cannot be read.</exception>
     public async Task<IReadOnlyList<ExistingKey>> FindAsync(
@@ -37,19 +38,31 @@ internal sealed class ExistingKeys(SendToReplica send, Func<IProtocolMessage, Ta
             new ParallelOptions { MaxDegreeOfParallelism = ConcurrentPartitions, CancellationToken = cancellation },
             async (rows, token) =>
             {
-                if (await IsEmptyAsync(TokenOf(rows.First()), TokenOf(rows.Last()), ring, prefix, token).ConfigureAwait(false)) return;
+                var holders = owners.Of(ring, rows.Key);
+                var readable = ring.OwnerIdsOf(rows.Key).Except(holders.Down);
+                if (await IsEmptyAsync(TokenOf(rows.First()), TokenOf(rows.Last()), readable, prefix, token).ConfigureAwait(false)) return;
+                var level = LevelOf(ring, holders);
                 var options = new ParallelOptions { MaxDegreeOfParallelism = ConcurrentReads, CancellationToken = token };
-                await pacer.ForEachAsync(rows, RestorePacer.SliceKeys, options, ReadAsync).ConfigureAwait(false);
+                await pacer.ForEachAsync(rows, RestorePacer.SliceKeys, options, (row, _) => ReadAsync(row, level)).ConfigureAwait(false);
             }).ConfigureAwait(false);
         return [.. found.OrderBy(key => TokenOf(key.Row))];
 
-        async ValueTask ReadAsync(ReplicaRow row, CancellationToken _)
+        async ValueTask ReadAsync(ReplicaRow row, Consistency level)
         {
-            var read = new Get(RowKey.KeyOf(row.RowKey)) { R = Consistency.All, IsStrict = true, ReturnsHead = true };
+            var read = new Get(RowKey.KeyOf(row.RowKey)) { R = level, IsStrict = true, ReturnsHead = true };
             var reply = await ask(read).ConfigureAwait(false);
             if (reply is RequestFailure failure) throw RestoreException.Of("A key cannot be compared with the backup", failure);
             if (reply is Found current) found.Add(Compare(current.Versions, row, ring));
         }
+    }
+
+    /// <summary>The strongest level that the owners which are up can meet.</summary>
+    private static Consistency LevelOf(Ring ring, PartitionOwners holders)
+    {
+        if (holders.Down.Count == 0) return Consistency.All;
+        var dataCenters = holders.Up.Select(owner => ring.DataCenterOf(owner)).ToHashSet();
+        var isTiebreakerDown = holders.Down.Any(owner => !dataCenters.Contains(ring.DataCenterOf(owner)));
+        return dataCenters.Count > 1 && !isTiebreakerDown ? Consistency.EachQuorum : Consistency.Quorum;
     }
 
     private static ExistingKey Compare(ImmutableArray<VersionedValue> current, ReplicaRow row, Ring ring)
@@ -85,15 +98,15 @@ internal sealed class ExistingKeys(SendToReplica send, Func<IProtocolMessage, Ta
     private static Token TokenOf(ReplicaRow row) => RowKey.TokenOf(row.RowKey.Span);
 
     /// <summary>True if no owner has a row with the prefix in the range. This saves reading each key of an empty cluster.</summary>
-    private async Task<bool> IsEmptyAsync(Token first, Token last, Ring ring, byte[] prefix, CancellationToken cancellation)
+    private async Task<bool> IsEmptyAsync(
+        Token first, Token last, IEnumerable<ReplicaId> readable, byte[] prefix, CancellationToken cancellation)
     {
         var scan = new ReplicaScan(RowKey.First(first), RowKey.EndOf(last), LimitRows: 1, LimitBytes: 1)
         {
             KeyPrefix = prefix,
             OmitsValues = true,
         };
-        var replies = await Task.WhenAll(ring.OwnersOf(first).Select(owner => send(owner.ReplicaId, scan, cancellation)))
-            .ConfigureAwait(false);
+        var replies = await Task.WhenAll(readable.Select(owner => send(owner, scan, cancellation))).ConfigureAwait(false);
         return replies.All(reply => reply is ReplicaRows { Rows.IsEmpty: true, IsEnd: true });
     }
 }

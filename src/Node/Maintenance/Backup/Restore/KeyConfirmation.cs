@@ -2,10 +2,11 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Finds the keys of a backup that every owner already holds, which a repeated restore need not send. Thread-safe.</summary>
+/// <summary>Finds the keys of a backup that the owners already hold, which a repeated restore need not send. Thread-safe.</summary>
 /// <remarks>
 /// The caller describes each key with a <see cref="TokenState"/>: its size, and the digest and hash of its <see cref="RestoredValue"/>.
-/// Where the owners' Merkle trees confirm those hashes, no row is read.
+/// Where the owners' Merkle trees confirm those hashes, no row is read. An owner that is down is left out, because the earlier run has
+/// either stored its rows or left a hint for it.
 /// </remarks>
 /// <param name="source">The cluster.</param>
 /// <param name="scheduler">Leaves time to clients.</param>
@@ -14,11 +15,14 @@ internal sealed class KeyConfirmation(IExportSource source, BackgroundScheduler 
     /// <summary>If the keys lie among many others, as those of a prefix can, sending them again costs less than finding them.</summary>
     private const int BytesReadPerByte = 4;
 
+    private readonly StraySurveys _surveys = new(source);
+
     /// <summary>For each key, true if it is confirmed.</summary>
     /// <param name="expected">The keys, in token order.</param>
+    /// <param name="run">A new name that all requests of one run share (<see cref="StraySurveys"/>); null for none.</param>
     /// <param name="cancellation">Cancels the reads.</param>
     /// <exception cref="RestoreException">The owners cannot be read at the moment.</exception>
-    public async Task<bool[]> RunAsync(TokenState[] expected, CancellationToken cancellation)
+    public async Task<bool[]> RunAsync(TokenState[] expected, string? run, CancellationToken cancellation)
     {
         if (expected.Length == 0) return [];
         var confirmed = new List<bool>(expected.Length);
@@ -34,7 +38,7 @@ internal sealed class KeyConfirmation(IExportSource source, BackgroundScheduler 
                 var remaining = expected[confirmed.Count..];
                 var partition = source.Ring.RangeOf(source.Ring.PartitionOf(new Token(remaining[0].Token)));
                 if (range.First < partition.First) range = range with { First = partition.First };
-                var (last, bytes) = await ConfirmNextAsync(range, remaining, confirmed, cancellation).ConfigureAwait(false);
+                var (last, bytes) = await ConfirmNextAsync(range, remaining, run, confirmed, cancellation).ConfigureAwait(false);
                 range = range with { First = new Token(unchecked(last.Value + 1)) };
                 budget -= bytes;
             }
@@ -63,16 +67,19 @@ internal sealed class KeyConfirmation(IExportSource source, BackgroundScheduler 
 
     /// <summary>Decides the keys at the start of a range, and returns the end of that part and the bytes that it has read.</summary>
     private async Task<(Token Last, long Bytes)> ConfirmNextAsync(
-        TokenRange range, TokenState[] expected, List<bool> confirmed, CancellationToken cancellation)
+        TokenRange range, TokenState[] expected, string? run, List<bool> confirmed, CancellationToken cancellation)
     {
         using var buffers = new ExportBuffers();
-        var read = new RangeRead(source, new ExportRequest(range, Snapshot: 0, expected), buffers, ExportedRange.LimitBytes);
+        var request = new ExportRequest(range, Snapshot: 0, expected) { Tolerance = ExportTolerance.UnreadableMembers };
+        var read = new RangeRead(source, request, buffers, ExportedRange.LimitBytes) { Survey = _surveys.Of(run) };
         var copies = await read.RunAsync(cancellation).ConfigureAwait(false);
         using var slice = scheduler.Begin(WorkClass.Backup);
-        var owners = read.Ring.WriteOwnerIdsOf(read.Partition).ToList();
+        var owners = read.Ring.WriteOwnerIdsOf(read.Partition).Where(source.IsReachable).ToList();
         if (owners.Except(copies.Select(copy => copy.Source)).Any())
             throw new ExportException($"Not every owner of partition {read.Partition} can be read.");
 
+        // The members that were not read could hold a delete.
+        var hasAllWrites = read.Gap.IsEmpty;
         var rows = copies.SelectMany(copy => copy.Rows.Select(row => (copy.Source, Row: row)))
             .ToLookup(held => RowKey.TokenOf(held.Row.RowKey.Span).Value);
         foreach (var (index, key) in expected.TakeWhile(key => key.Token <= read.Range.Last.Value).Index())
@@ -81,9 +88,10 @@ internal sealed class KeyConfirmation(IExportSource source, BackgroundScheduler 
             var held = rows[key.Token];
             var isEverywhere = owners.TrueForAll(owner => held.Any(one => one.Source == owner));
             var distinct = held.Select(one => one.Row).Distinct();
-            confirmed.Add(read.Unchanged[index] || (isEverywhere && distinct.All(row => Matches(row, key))));
+            var isHeld = read.Unchanged[index] || (isEverywhere && distinct.All(row => Matches(row, key)));
+            confirmed.Add(hasAllWrites && isHeld);
         }
 
-        return (read.Range.Last, copies.Max(copy => copy.Bytes));
+        return (read.Range.Last, copies.Max(copy => (long?)copy.Bytes) ?? 0);
     }
 }

@@ -12,9 +12,10 @@ internal delegate Task<ClientReply> SendToRouter(IProtocolMessage request, TimeS
 /// check        changes nothing, so that the caller can fail before it verifies the backup
 /// compare      changes nothing, and finds the keys of a chunk that the cluster already has (ExistingKeys)
 /// confirm      changes nothing, and finds the keys that an interrupted run has stored and no client has changed (KeyConfirmation)
-/// begin        changes the ring (RestoreRing), and saves the state
+/// begin        changes the ring (RestoreRing), and saves the state; or adds a worker to the running restore (SharedRestore)
 /// write        stores a chunk on its owners (ChunkWriter), in any order and any number of times
 /// checkpoint   saves the progress
+/// report       saves the progress of one worker
 /// finish       adds the users (RestoreUsers), and marks the restore as complete
 /// abort        ends an unfinished restore
 /// </code>
@@ -35,24 +36,29 @@ internal sealed class RestoreCoordinator
     private readonly SendToRouter _router;
     private readonly RingChanges _changes;
     private readonly MemberReports _reports;
+    private readonly RestoreOwners _owners;
     private readonly ChunkWriter _writer;
     private readonly ExistingKeys _existing;
     private readonly LastRestore _last;
     private int _chunks;
 
     public RestoreCoordinator(
-        NodeContext node, NodeDisk disk, PeerTable peers, SendToRouter router, RingChanges changes, IRestoreSender sender,
+        NodeContext node, PeerTable peers, SendToRouter router, RingChanges changes, IRestoreSender sender,
         SendToReplica send, MemberReports reports, LastRestore last, IRestoreTransactions transactions)
     {
         (_node, _peers, _router, _changes, _reports) = (node, peers, router, changes, reports);
         var strongWriter = new StrongKeyWriter(AskAsync, transactions);
-        _writer = new ChunkWriter(sender, disk.Directory.Purges, strongWriter, new LeafShape(node.Settings.Repair.LeafBits));
-        _existing = new ExistingKeys(send, AskAsync);
+        _owners = new RestoreOwners(peers, send, node.Time);
+        _writer = new ChunkWriter(sender, _owners, strongWriter, new LeafShape(node.Settings.Repair.LeafBits));
+        _existing = new ExistingKeys(_owners, send, AskAsync);
         _last = last;
     }
 
     /// <summary>False while a member runs a release that restores a key without checking whether it exists.</summary>
     public bool ComparesKeys => _peers.Features.AllKnow(NodeFeature.RestoreConflicts);
+
+    /// <summary>False while a member runs a release that would drop the workers' progress from the state.</summary>
+    public bool SupportsWorkers => _peers.Features.AllKnow(NodeFeature.SharedRestores);
 
     public required KeyConfirmation Confirmation { get; init; }
 
@@ -86,18 +92,21 @@ internal sealed class RestoreCoordinator
     {
         var ring = _node.Ring!;
         await _reports.RefreshAsync(ring).ConfigureAwait(false);
-        if (ring.Members.Where(member => !_reports.IsWritable(member.ReplicaId)).Select(member => member.Name).ToList() is [_, ..] down)
+        var readOnly = ring.Members.Where(member => _owners.IsUp(member.ReplicaId) && !_reports.IsWritable(member.ReplicaId)).ToList();
+        if (readOnly.Count > 0)
         {
-            throw RestoreException.Unavailable(
-                $"A restore writes to every replica, but these nodes are down or read-only: {string.Join(", ", down)}.");
+            var names = string.Join(", ", readOnly.Select(member => member.Name));
+            throw RestoreException.Unavailable($"A restore writes to every node that is up, but these are read-only: {names}.");
         }
 
-        _peers.Features.Check(ring.Document, RingFor(request)(ring.Document)!);
+        var next = RingFor(request)(ring.Document)!;
+        _owners.RequireEnough(ring, next);
+        _peers.Features.Check(ring.Document, next);
         await _writer.ProbeAsync(ring, cancellation).ConfigureAwait(false);
         var latest = await ReadAsync().ConfigureAwait(false);
         if (latest?.UnfinishedOutside([.. request.Prefix]) is { Length: > RestoreState.InterruptedLimit } others)
             throw RestoreException.Refused($"{others.Length} other restores are unfinished. Repeat or abort them first.");
-        var repeated = latest?.Unfinished.FirstOrDefault(restore => restore.Matches(request));
+        var repeated = latest?.Unfinished.FirstOrDefault(restore => restore.Matches(request) && SharedRestore.MayHaveStoredKeys(restore));
         var expectsKeys = repeated is not null || request.SkipExisting;
         // Any node may receive a chunk, and one of an earlier release would store it without comparing it.
         if (request.Overwrite || (expectsKeys && ComparesKeys)) return repeated;
@@ -125,15 +134,18 @@ internal sealed class RestoreCoordinator
         });
 
     /// <summary>Runs the <see cref="KeyConfirmation"/>.</summary>
+    /// <param name="run">A new name that all requests of one run share; null for none.</param>
     /// <param name="read">Receives the encoded states. It is not called if the node has too many chunks in progress.</param>
     /// <param name="cancellation">Cancels the reads.</param>
     /// <exception cref="InvalidDataException">The states are malformed.</exception>
-    public Task<bool[]> ConfirmAsync(Func<Task<ReadOnlyMemory<byte>>> read, CancellationToken cancellation) =>
-        AdmitAsync(read, states => Confirmation.RunAsync(TokenState.ReadAll(states.Span), cancellation));
+    public Task<bool[]> ConfirmAsync(string? run, Func<Task<ReadOnlyMemory<byte>>> read, CancellationToken cancellation) =>
+        AdmitAsync(read, states => Confirmation.RunAsync(TokenState.ReadAll(states.Span), run, cancellation));
 
     /// <summary>Begins a restore. It stops a running one, and replaces the unfinished ones whose prefix it covers.</summary>
+    /// <remarks>A worker joins the running restore instead, if that has a place for it.</remarks>
     public async Task<(RestoreState State, bool IsRepeat)> BeginAsync(RestoreRequest request, CancellationToken cancellation)
     {
+        if (await TryJoinAsync(request).ConfigureAwait(false) is { } joined) return (joined, joined.IsRepeat);
         var repeated = await CheckAsync(request, cancellation).ConfigureAwait(false);
         var ring = await _changes.ProposeAsync(RingFor(request), cancellation).ConfigureAwait(false);
         var state = new RestoreState
@@ -149,6 +161,8 @@ internal sealed class RestoreCoordinator
             Writer = Guid.NewGuid(),
             EarlierParts = repeated?.Parts,
         };
+        if (request.Worker is { } claim)
+            state = state with { Workers = SharedRestore.Begin(claim, repeated), IsRepeat = repeated is not null };
         await SaveAsync(state).ConfigureAwait(false);
         _node.Events.Add("restore-began", $"Restore of backup {state.BackupId} started");
         return (state, repeated is not null);
@@ -169,9 +183,9 @@ internal sealed class RestoreCoordinator
 
             // A key that was restored, deleted and purged no longer shows that it was restored, so rows before the checkpoint are dropped.
             // Read the purge numbers before the checkpoint: a purge that follows a later checkpoint then makes the owners reject the rows.
-            var purgeNumbers = _writer.PurgeNumbersOf(chunk, ring);
+            var purgeNumbers = await _writer.ReadPurgeNumbersAsync(chunk, ring, cancellation).ConfigureAwait(false);
             state = await RequireRunningAsync(id).ConfigureAwait(false);
-            var stored = chunk.Rows.TakeWhile(row => RowKey.TokenOf(row.RowKey.Span).Value < state.Position).ToList();
+            var stored = chunk.Rows.Where(row => state.HasStored(RowKey.TokenOf(row.RowKey.Span).Value)).ToList();
             if (stored.Count > 0) chunk = chunk.Without(stored, ring, now);
 
             var pacer = NewPacer();
@@ -191,13 +205,20 @@ internal sealed class RestoreCoordinator
             if (chunk.OrdinaryPagedKey is { } ordinary) throw NeedsStrongKey(ordinary);
 
             // Keys that already have the backup's value are written again, because some of their owners may lack it.
-            await _writer.WriteAsync(chunk, state, ring, purgeNumbers, pacer, cancellation).ConfigureAwait(false);
-            return new ChunkOutcome(chunk, existing);
+            var hinted = await _writer.WriteAsync(chunk, state, ring, purgeNumbers, pacer, cancellation).ConfigureAwait(false);
+            return new ChunkOutcome(chunk, existing) { HintedNodes = [.. hinted.Select(ring.NameOf)] };
         });
 
     /// <summary>Records that the keys of all tokens below a position have been stored.</summary>
     public async Task<RestoreState> CheckpointAsync(uint id, ulong position) =>
         await SaveAsync(await RequireAsync(id).ConfigureAwait(false) with { Position = position }).ConfigureAwait(false);
+
+    /// <summary>Records the progress of a worker, unless the restore is complete.</summary>
+    public async Task<RestoreState> ReportAsync(uint id, int worker, WorkerProgress progress)
+    {
+        var state = await RequireAsync(id).ConfigureAwait(false);
+        return state.HasEnded ? state : NotAborted(await SaveAsync(SharedRestore.Report(state, worker, progress)).ConfigureAwait(false));
+    }
 
     /// <summary>Completes a restore whose chunks have all been stored.</summary>
     /// <param name="id">The restore.</param>
@@ -208,6 +229,7 @@ internal sealed class RestoreCoordinator
         var state = await RequireAsync(id).ConfigureAwait(false);
         if (!state.Matches(request)) throw RestoreException.Refused($"Restore {id} began with another backup or with other options.");
         if (state.HasEnded) return state;
+        SharedRestore.RequireAllStored(state);
         RingWithRules(id);
         await restoreUsers().ConfigureAwait(false);
         state = NotAborted(await SaveAsync(state with { HasEnded = true, EndedAt = _node.Time.GetUtcNow() }).ConfigureAwait(false));
@@ -223,6 +245,18 @@ internal sealed class RestoreCoordinator
         state = await SaveAsync(state.Aborted(_node.Time.GetUtcNow())).ConfigureAwait(false);
         _node.Events.Add("restore-aborted", $"Restore of backup {state.BackupId} was aborted");
         return state;
+    }
+
+    /// <summary>Returns null if the request must begin a new restore.</summary>
+    private async Task<RestoreState?> TryJoinAsync(RestoreRequest request)
+    {
+        if (request.Worker is not { } claim) return null;
+        if (!SupportsWorkers) throw RestoreException.Refused("Workers cannot share a restore until all nodes are upgraded.");
+        if (SharedRestore.TryJoin(await ReadAsync().ConfigureAwait(false), request) is { } joined)
+            return NotAborted(await SaveAsync(joined).ConfigureAwait(false));
+        if (!claim.JoinsOnly) return null;
+        throw RestoreException.Refused(
+            $"Another restore has replaced this one. It has other options, or another process is its worker {claim.Number}.");
     }
 
     private async Task<T> AdmitAsync<T>(Func<Task<ReadOnlyMemory<byte>>> read, Func<ReadOnlyMemory<byte>, Task<T>> process)
@@ -328,19 +362,19 @@ internal sealed class RestoreCoordinator
         {
             Found found => (
                 found.Versions.Where(version => !version.IsDeleted).Select(version => RestoreState.Decode(version.Value.Span))
-                    .MaxBy(state => state.Order),
+                    .Aggregate(default(RestoreState), (merged, state) => merged?.MergedWith(state) ?? state),
                 found.Context),
             RequestFailure failure => throw RestoreException.Of("The state of the restore cannot be read", failure),
             _ => (null, default),
         };
 
-    /// <summary>Saves the state, unless a later one is stored. Concurrent saves become siblings, of which readers use the latest.</summary>
+    /// <summary>Saves the state, unless a later one is stored. Concurrent saves become siblings, which readers merge.</summary>
     private async Task<RestoreState> SaveAsync(RestoreState state)
     {
         var (stored, context) = await ReadStateAsync().ConfigureAwait(false);
         if (stored?.Id > state.Id) throw ReplacedBy(stored);
-        if (stored?.Order.CompareTo(state.Order) >= 0) return stored;
-        if (stored?.Id < state.Id) state = state.After(stored);
+        if (stored is not null) state = stored.Id == state.Id ? stored.MergedWith(state) : state.After(stored);
+        if (ReferenceEquals(state, stored)) return state;
         var put = new Put(RestoreState.Key, state.Encode())
         {
             IsFromNode = true,

@@ -18,4 +18,7 @@ internal sealed record RestoreRequest(
 
     /// <summary>True if the client sends the anchors and pages of collections before their heads.</summary>
     public bool SendsPagesFirst { get; init; }
+
+    /// <summary>Null unless several workers share the restore.</summary>
+    public WorkerClaim? Worker { get; init; }
 }

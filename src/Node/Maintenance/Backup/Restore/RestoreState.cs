@@ -7,16 +7,23 @@ namespace AkkaKv.Node;
 /// <summary>The tokens that one run of a restore has stored, from the end of the previous part.</summary>
 /// <param name="Id">The run's restore ID.</param>
 /// <param name="Position">The end, exclusive.</param>
-internal sealed record StoredPart(uint Id, ulong Position);
+internal sealed record StoredPart(uint Id, ulong Position)
+{
+    /// <summary>The keys of older parts are read to confirm them.</summary>
+    private const int Limit = 16;
+
+    /// <summary>Adds a run's part, unless the earlier runs have come as far.</summary>
+    public static StoredPart[] Append(StoredPart[]? earlier, uint id, ulong position) =>
+        position > (earlier is [.., var last] ? last.Position : 0)
+            ? [.. (earlier ?? []).TakeLast(Limit - 1), new StoredPart(id, position)]
+            : earlier ?? [];
+}
 
 /// <summary>The cluster's latest restore. It is stored in a reserved key, so that any node can serve its steps.</summary>
 internal sealed record RestoreState
 {
     /// <summary>No restore begins if it would leave more than this many unfinished.</summary>
     public const int InterruptedLimit = 32;
-
-    /// <summary>The keys of older parts are read to confirm them.</summary>
-    private const int PartLimit = 16;
 
     /// <summary>The largest offset between two nodes' clocks at which both accept transactions.</summary>
     private static readonly TimeSpan ClockOffset = TimeSpan.FromSeconds(2);
@@ -55,9 +62,15 @@ internal sealed record RestoreState
 
     /// <summary>What this run and the earlier ones have stored, in token order.</summary>
     [JsonIgnore]
-    public StoredPart[] Parts => Position > (EarlierParts is [.., var last] ? last.Position : 0)
-        ? [.. (EarlierParts ?? []).TakeLast(PartLimit - 1), new StoredPart(Id, Position)]
-        : EarlierParts ?? [];
+    public StoredPart[] Parts => StoredPart.Append(EarlierParts, Id, Position);
+
+    /// <summary>The progress of each worker (<see cref="SharedRestore"/>); null if one process runs the restore.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public WorkerProgress[]? Workers { get; init; }
+
+    /// <summary>True if a shared restore repeats an interrupted one, which may have stored keys.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsRepeat { get; init; }
 
     /// <summary>True if the restore is complete or aborted. Earlier releases therefore do not resume an aborted restore.</summary>
     [JsonPropertyName("isComplete")]
@@ -89,6 +102,19 @@ internal sealed record RestoreState
     /// <summary>Orders concurrent versions of the state, the latest last.</summary>
     [JsonIgnore]
     public (uint, bool, bool, ulong) Order => (Id, HasEnded, IsAborted, Position);
+
+    /// <summary>True if this run has acknowledged the keys of a token.</summary>
+    public bool HasStored(ulong token) =>
+        token < Position || (Workers is { } workers && Array.Exists(workers, worker => worker.First <= token && token < worker.Position));
+
+    /// <summary>Combines concurrent versions of the state. Returns this one if the other adds nothing.</summary>
+    public RestoreState MergedWith(RestoreState other)
+    {
+        var (later, earlier) = other.Order.CompareTo(Order) > 0 ? (other, this) : (this, other);
+        if (later.Id != earlier.Id || later is not { HasEnded: false, Workers: { } workers } || earlier.Workers is null) return later;
+        WorkerProgress[] merged = [.. workers.Zip(earlier.Workers, WorkerProgress.Later)];
+        return merged.SequenceEqual(workers) ? later : later with { Workers = merged };
+    }
 
     /// <summary>True if the request has the same backup, prefix and overwrite option.</summary>
     public bool Matches(RestoreRequest request) =>

@@ -6,7 +6,7 @@ namespace AkkaKv.Node;
 /// This node's row streams: serves other nodes' streams, and reads from them for partition moves and rebuilds. Created once per actor
 /// system. Thread-safe.
 /// </summary>
-internal sealed class NodeStreams : IRowSource, IRestoreSender
+internal sealed class NodeStreams : IRestoreSender
 {
     /// <summary>Under a low rate limit, frames shrink so that this many arrive per second.</summary>
     private const int FramesPerSecond = 16;
