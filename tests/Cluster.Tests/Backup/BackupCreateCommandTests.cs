@@ -34,7 +34,6 @@ public sealed class BackupCreateCommandTests
     }
 
     [Fact]
-    [Soak("backup")]
     public async Task Backup_without_majorities_should_be_unconfirmed_and_restore_its_collections()
     {
         using var folder = new TemporaryFolder();

@@ -49,7 +49,8 @@ internal sealed class SharedBackup(
                 // A commit ends the snapshot and deletes the workers' files, so any step of the other workers can fail.
                 var hasPlan = (await WorkerFiles.ListAsync(repository, cancellation)).HasPlanOf(backup);
                 if (await FindCommittedAsync(backup, cancellation) is { } committed) return (committed, plan.IsResumed);
-                var mustStartOver = !hasPlan || e.Error is BackupErrors.SnapshotLost or RangeDownload.ParentError or WorkerHeartbeat.ReplacedError;
+                var mustStartOver = !hasPlan
+                    || e.Error is BackupErrors.SnapshotLost or RangeDownload.ParentError or WorkerHeartbeat.ReplacedError;
                 if (mustStartOver || LocalFallback.IsCausedByReplicas(e)) planner.Abandoned = backup;
                 if (!mustStartOver || attempt == SnapshotBackup.Attempts) throw;
                 planner.IsFull |= e.Error == RangeDownload.ParentError;
