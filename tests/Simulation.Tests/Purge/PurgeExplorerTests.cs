@@ -24,6 +24,24 @@ public sealed class PurgeExplorerTests(ITestOutputHelper output)
             Seeded.Selected(600), new ParallelOptions { MaxDegreeOfParallelism = 2 }, seed => PurgeWorld.Explore(seed, withReplacements: true));
     }
 
+    [Fact]
+    [Trait("Category", "Slow")]
+    public void Every_history_with_stray_copies_should_keep_writes_and_purge_deletes()
+    {
+        Parallel.ForEach(
+            Seeded.Selected(600),
+            new ParallelOptions { MaxDegreeOfParallelism = 2 },
+            seed => PurgeWorld.Explore(seed, withReplacements: seed % 4 == 0, withStrays: true));
+    }
+
+    [Theory]
+    [InlineData(nameof(PurgeBug.MemberNotAsked))]
+    public void Planted_bug_should_be_found_with_stray_copies(string name)
+    {
+        var bug = Enum.Parse<PurgeBug>(name);
+        Seeds.Find(output, name, (1, 20_000), seed => PurgeWorld.Explore(seed, bug, withStrays: true));
+    }
+
     [Theory]
     [InlineData(nameof(PurgeBug.PresentMemberPruned))]
     [InlineData(nameof(PurgeBug.VectorsNotCompared))]

@@ -15,7 +15,8 @@ internal sealed partial class PurgeWorld
     /// <param name="seed">The seed.</param>
     /// <param name="bug">The bug to plant.</param>
     /// <param name="withReplacements">True to also replace owners, and to prune every entry that can be pruned.</param>
-    public static void Explore(int seed, PurgeBug bug = PurgeBug.None, bool withReplacements = false)
+    /// <param name="withStrays">True to spread copies over the other members, which are often absent, become owners or are lost.</param>
+    public static void Explore(int seed, PurgeBug bug = PurgeBug.None, bool withReplacements = false, bool withStrays = false)
     {
         SynchronizationContext.SetSynchronizationContext(null);
         var world = new PurgeWorld(seed, bug) { Loss = seed % 3 == 0 ? 0 : 0.05, AnswerChance = 0.7, FreezeChance = seed % 2 * 0.1 };
@@ -23,8 +24,10 @@ internal sealed partial class PurgeWorld
         {
             var steps = world._random.Next(20, 90);
             world.PadsVectors = withReplacements;
+            if (withStrays) (world.SecondFallbackChance, world.SlowOwnerChance) = (0.5, 0.2);
             for (var step = 0; step < steps; step++)
             {
+                if (withStrays) world.StepStrays();
                 if (withReplacements) world.StepReplacements();
                 world.Step();
             }
@@ -67,17 +70,13 @@ internal sealed partial class PurgeWorld
                 break;
             case 8:
                 var away = Any();
-                away.IsUp = !away.IsUp || Members.Count(node => !node.IsUp) > 1;
+                away.IsUp = !away.IsUp || Owners.Count(node => !node.IsUp) > 1;
                 break;
             case 9 when _writes.Count < 40 && D.IsUp && Chance(0.5):
                 Put(key, D);
                 break;
             case 10:
-                foreach (var node in Members.Where(node => node.IsUp))
-                {
-                    foreach (var (hinted, target) in node.Hints.ToList().Where(hint => hint.Target.Current.IsUp)) HandOff(node, hinted, target);
-                }
-
+                foreach (var node in Members.Where(node => node.IsUp)) HandOffAll(node);
                 break;
             case 11 when Chance(0.3):
                 Any().Crash();
@@ -125,6 +124,72 @@ internal sealed partial class PurgeWorld
         }
     }
 
+    /// <summary>Takes one of the paths by which a record reaches a member that is not an owner, or stays there.</summary>
+    private void StepStrays()
+    {
+        var key = Keys[_random.Next(Keys.Length)];
+        var other = Others[_random.Next(Others.Length)];
+        switch (_random.Next(40))
+        {
+            case 0 or 1 when _writes.Count < 40:
+                Put(key, other);
+                break;
+            case 2 or 3 when _writes.Count < 40 && other.IsUp:
+                PutAfterRead(key, other, Any());
+                break;
+            case 4 when _writes.Count < 40:
+                PutInIsolation(key, other);
+                break;
+            case 5 when _writes.Count < 40:
+                Put(key, OwnerThatIsUp(), isDelete: true, hasHorizon: true);
+                break;
+            case 6 or 7 when _writes.Count < 40:
+                Put(key, OwnerThatIsUp(), isDelete: true, seen: Read(key, [.. Owners]));
+                break;
+            case 8 or 9 or 10:
+                other.IsUp = !other.IsUp;
+                break;
+            case 11 when Chance(0.5) && other.IsUp:
+                Move(OwnerThatIsUp(), other);
+                break;
+            case 12 when Chance(0.5):
+                Lose(other);
+                break;
+            case 13 when Chance(0.3):
+                Replace(Owners[_random.Next(Owners.Length)]);
+                break;
+            case 14 or 15:
+                Settle();
+                break;
+        }
+    }
+
+    /// <summary>A fallback coordinator reads another member, and later stores the versions that it has read with its own write.</summary>
+    private void PutAfterRead(string key, PurgeNode coordinator, PurgeNode source)
+    {
+        if (!source.IsUp) return;
+        var seen = Read(key, source);
+        var starts = coordinator.Starts;
+        Later(() =>
+        {
+            if (_writes.Count < 60 && coordinator.Starts == starts) Put(key, coordinator, seen: seen, keepsSeen: true);
+        });
+    }
+
+    /// <summary>A member that reaches no other one accepts a write.</summary>
+    private void PutInIsolation(string key, PurgeNode coordinator)
+    {
+        var others = TakeWaiting();
+        var freezeChance = FreezeChance;
+        FreezeChance = 0;
+        Put(key, coordinator);
+        TakeWaiting();
+        others.ForEach(Later);
+        FreezeChance = freezeChance;
+        coordinator.Sync();
+        coordinator.IsUp = false;
+    }
+
     /// <summary>A delete first reads from up to R replicas. Its dot may be assigned much later.</summary>
     private void Delete(string key)
     {
@@ -137,7 +202,7 @@ internal sealed partial class PurgeWorld
         });
     }
 
-    private PurgeNode Any() => Members.ElementAt(_random.Next(4));
+    private PurgeNode Any() => Members.ElementAt(_random.Next(Owners.Length + Others.Length));
 
     private PurgeNode OwnerThatIsUp()
     {

@@ -32,7 +32,7 @@ internal sealed class PurgeNode : IReplicaRows, IRecordWriter, IPurgeStore, IRat
 
     public string Name { get; }
 
-    public bool IsOwner { get; }
+    public bool IsOwner { get; set; }
 
     public ReplicaId Id { get; }
 

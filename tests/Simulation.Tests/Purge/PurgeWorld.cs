@@ -5,7 +5,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
-/// A single-threaded simulation of one partition's three replicas and one other member. The world delivers messages in any order and after
+/// A single-threaded simulation of one partition's three replicas and two other members. The world delivers messages in any order and after
 /// any delay, as paused processes would. Each write carries the writes that it has seen in its content type, which the world uses to check
 /// the outcome.
 /// </summary>
@@ -28,6 +28,8 @@ internal sealed partial class PurgeWorld
     private readonly List<Action> _waiting = [];
     private readonly List<Action> _frozen = [];
     private readonly HashSet<ReplicaId> _formerMembers = [];
+    private long _ringEpoch = 1;
+    private long _ownersChangedIn = 1;
     private ulong _hot;
     private readonly List<Write> _writes = [];
     private readonly Dictionary<(string Key, Dot Dot), int> _dots = [];
@@ -41,7 +43,7 @@ internal sealed partial class PurgeWorld
         Bug = bug;
         Time = new NodeClock(_events);
         Owners = [new PurgeNode(this, "A", isOwner: true), new PurgeNode(this, "B", isOwner: true), new PurgeNode(this, "C", isOwner: true)];
-        D = new PurgeNode(this, "D", isOwner: false);
+        Others = [new PurgeNode(this, "D", isOwner: false), new PurgeNode(this, "E", isOwner: false)];
     }
 
     public PurgeBug Bug { get; }
@@ -66,15 +68,26 @@ internal sealed partial class PurgeWorld
 
     public PurgeNode C => Owners[2];
 
-    public PurgeNode D { get; }
+    /// <summary>The members that are not replicas.</summary>
+    public ImmutableArray<PurgeNode> Others { get; private set; }
 
-    public IEnumerable<PurgeNode> Members => Owners.Append(D);
+    public PurgeNode D => Others[0];
 
-    /// <summary>Changes with every replacement.</summary>
-    public ulong RingDigest => Digest + (ulong)_formerMembers.Count;
+    public PurgeNode E => Others[1];
+
+    public IEnumerable<PurgeNode> Members => Owners.Concat(Others);
+
+    /// <summary>Changes with every replacement and move.</summary>
+    public ulong RingDigest => Digest + (ulong)_ringEpoch - 1;
+
+    /// <summary>The fraction of fallback writes that go to <see cref="E"/> instead of <see cref="D"/>.</summary>
+    public double SecondFallbackChance { get; set; }
 
     /// <summary>True to make every vector long enough to prune.</summary>
     public bool PadsVectors { get; set; }
+
+    /// <summary>The fraction of owners that a write treats as unreachable although they are up.</summary>
+    public double SlowOwnerChance { get; set; }
 
     /// <summary>The fraction of requests and responses that are lost.</summary>
     public double Loss { get; set; }
@@ -96,18 +109,47 @@ internal sealed partial class PurgeWorld
     public PurgeNode Replace(PurgeNode owner)
     {
         var successor = new PurgeNode(this, $"{owner.Name[0]}{_formerMembers.Count + 1}", isOwner: true);
-        var sources = Members.Where(member => member != owner).ToList();
-        foreach (var source in sources) successor.Purges.TakeAll(source.Purges.Encoded);
-        foreach (var source in sources)
-        {
-            foreach (var key in source.Keys) successor.Take(key, source.Read(key)!, successor.Purges.Of(TokenRange.All).Number, () => { });
-        }
-
-        successor.Sync();
+        Copy([.. Members.Where(member => member != owner)], successor);
         owner.Successor = successor;
         Owners = Owners.Replace(owner, successor);
         _formerMembers.Add(owner.Id);
+        _ownersChangedIn = ++_ringEpoch;
         return successor;
+    }
+
+    /// <summary>Replaces a member that is not an owner with an empty node. The writes that relied on it may be lost.</summary>
+    public PurgeNode Lose(PurgeNode other)
+    {
+        var successor = new PurgeNode(this, $"{other.Name[0]}{_formerMembers.Count + 1}", isOwner: false);
+        successor.Purges.TakeAll(Others.First(member => member != other).Purges.Encoded);
+        foreach (var write in _writes.Where(write => write.Acknowledgers.Contains(other))) write.IsAcknowledged = false;
+        other.Successor = successor;
+        Others = Others.Replace(other, successor);
+        _formerMembers.Add(other.Id);
+        _ringEpoch++;
+        return successor;
+    }
+
+    /// <summary>Moves the partition from an owner to another member. The former owner keeps its records until it hands them off.</summary>
+    public void Move(PurgeNode owner, PurgeNode other)
+    {
+        owner.Sync();
+        Copy([owner], other);
+        (owner.IsOwner, other.IsOwner) = (false, true);
+        Owners = Owners.Replace(owner, other);
+        Others = Others.Replace(other, owner);
+        _ownersChangedIn = ++_ringEpoch;
+    }
+
+    private static void Copy(List<PurgeNode> sources, PurgeNode target)
+    {
+        foreach (var source in sources) target.Purges.TakeAll(source.Purges.Encoded);
+        foreach (var source in sources)
+        {
+            foreach (var key in source.Keys) target.Take(key, source.Read(key)!, target.Purges.Of(TokenRange.All).Number, () => { });
+        }
+
+        target.Sync();
     }
 
     public void Later(Action action) => _waiting.Add(action);
@@ -171,7 +213,7 @@ internal sealed partial class PurgeWorld
         var (merged, number) = Read(key, from);
         if (merged is null) return;
         var isBeingPurged = coordinator.Purges.Of(TokenRange.All).IsOpen && merged.IsGone(Now);
-        foreach (var node in from)
+        foreach (var node in from.Where(node => node.IsOwner))
         {
             if (node.Read(key) is { } held ? !held.Equals(merged) : !isBeingPurged) Send(coordinator, node, key, merged, number, () => { }, isSentAgain: false);
         }
@@ -184,22 +226,28 @@ internal sealed partial class PurgeWorld
     /// <param name="seen">The record that was read before the write, if any.</param>
     /// <param name="context">True to supersede exactly that record; false to supersede the coordinator's record as well.</param>
     /// <param name="expiresAt">When it expires; null for never.</param>
+    /// <param name="keepsSeen">True to store the versions that were read as siblings, and to supersede nothing.</param>
+    /// <param name="hasHorizon">True for a delete that also hides all earlier writes that it has not seen.</param>
     /// <returns>The write's number; -1 if it was rejected.</returns>
-    public int Put(string key, PurgeNode at, bool isDelete = false, (Record? Record, ulong PurgeNumber)? seen = null, bool context = false, long? expiresAt = null)
+    public int Put(
+        string key, PurgeNode at, bool isDelete = false, (Record? Record, ulong PurgeNumber)? seen = null, bool context = false,
+        long? expiresAt = null, bool keepsSeen = false, bool hasHorizon = false)
     {
+        if (hasHorizon) Advance(2 * ClockMonitor.ToleranceMilliseconds);
         var number = _writes.Count;
-        var saw = MaskOf(seen?.Record) | (context ? 0 : MaskOf(at.Held(key)));
-        var write = new Write(key, isDelete, saw, expiresAt);
-        var acks = new HashSet<PurgeNode>();
+        var saw = keepsSeen ? 0 : MaskOf(seen?.Record) | (context ? 0 : MaskOf(at.Held(key)));
+        var write = new Write(key, isDelete, hasHorizon ? MaskOfAll(key) : saw, expiresAt);
         var id = new WriteId(new Guid(1, 2, 3, new byte[8]), (ulong)number + 1);
         _masks[id] = saw | 1UL << number;
         var put = new Put(key, $"v{number}") { WriteId = id, TimeToLive = expiresAt is null ? null : TimeSpan.MaxValue, ExpiresAtUnixMilliseconds = expiresAt };
         var request = new AssignDotRequest
         {
             Write = isDelete ? new Delete(key) { WriteId = id } : put,
-            Supersedes = (seen?.Record?.Vector ?? VersionVector.Empty).Merge(PadsVectors ? Padding : VersionVector.Empty),
+            Supersedes = ((keepsSeen ? null : seen?.Record?.Vector) ?? VersionVector.Empty).Merge(PadsVectors ? Padding : VersionVector.Empty),
             Observed = new Observations(context ? null : seen?.Record, seen?.PurgeNumber ?? 0),
-            SupersedesLocalVersions = !context,
+            SupersedesLocalVersions = !context && !keepsSeen,
+            HasHorizon = hasHorizon,
+            Now = Now,
         };
         var purgeNumber = at.Purges.Of(TokenRange.All).Number;
         var outcome = at.AssignDot(key, request, () => Acknowledge(at));
@@ -213,14 +261,20 @@ internal sealed partial class PurgeWorld
         void Replicate(PurgeNode owner)
         {
             if (!at.IsOwner) at.Hints.Add((key, owner));
-            if (owner.IsUp) Send(at, owner, key, record, purgeNumber, () => Acknowledge(owner), isSentAgain: true);
-            else if (at.IsOwner) Send(at, D, key, record, purgeNumber, () => Acknowledge(D), isSentAgain: true, hintFor: owner);
+            if (owner.IsUp && !Chance(SlowOwnerChance))
+            {
+                Send(at, owner, key, record, purgeNumber, () => Acknowledge(owner), isSentAgain: true);
+                return;
+            }
+
+            var fallback = Chance(SecondFallbackChance) ? E : D;
+            if (fallback != at) Send(at, fallback, key, record, purgeNumber, () => Acknowledge(fallback), isSentAgain: true, hintFor: owner);
         }
 
         void Acknowledge(PurgeNode node)
         {
-            acks.Add(node);
-            write.IsAcknowledged |= acks.Count(acknowledged => !acknowledged.IsFormer) >= 2;
+            write.Acknowledgers.Add(node);
+            write.IsAcknowledged |= write.Acknowledgers.Count(acknowledged => !acknowledged.IsFormer) >= 2;
         }
     }
 
@@ -241,6 +295,16 @@ internal sealed partial class PurgeWorld
         return 0;
     }
 
+    /// <summary>Starts the handoff of a member's hints, and of the records that it holds without a hint.</summary>
+    public void HandOffAll(PurgeNode holder)
+    {
+        var unhinted = holder.IsOwner ? [] : holder.Keys.Where(key => holder.Hints.All(hint => hint.Key != key)).ToList();
+        var moved = holder.Hints.Where(hint => !hint.Target.Current.IsOwner).ToList();
+        holder.Hints.ExceptWith(moved);
+        foreach (var key in unhinted.Concat(moved.Select(hint => hint.Key))) holder.Hints.UnionWith(Owners.Select(owner => (key, owner)));
+        foreach (var (key, target) in holder.Hints.Where(hint => hint.Target.Current.IsUp).ToList()) HandOff(holder, key, target);
+    }
+
     /// <summary>Hands off the current fallback copy to its target, then removes it if nothing else needs it.</summary>
     public void HandOff(PurgeNode holder, string key, PurgeNode target)
     {
@@ -254,7 +318,7 @@ internal sealed partial class PurgeWorld
         var recipient = target.Current;
         Send(holder, recipient, key, record, number, () =>
         {
-            if (recipient.IsFormer) return;
+            if (recipient.IsFormer || !recipient.IsOwner) return;
             if (holder.Held(key) is { } held && !held.Equals(record)) return;
             holder.Hints.Remove((key, target));
             if (!holder.IsOwner && holder.Hints.All(hint => hint.Key != key)) holder.Forget(key);
@@ -288,7 +352,8 @@ internal sealed partial class PurgeWorld
         var reply = new TaskCompletionSource<ReplicaReply>();
         Later(() =>
         {
-            if (!to.IsUp || to.IsFormer || from.IsFormer || Chance(Loss)) Later(() => reply.TrySetResult(new ReplicaRefusal(RefusalReason.Unreachable, "the question was lost")));
+            var isMisdirected = !to.IsOwner && request is LeafQuery or RecordQuery or RecordPush;
+            if (!to.IsUp || to.IsFormer || from.IsFormer || isMisdirected || Chance(Loss)) Later(() => reply.TrySetResult(new ReplicaRefusal(RefusalReason.Unreachable, "the question was lost")));
             else _ = AnswerAsync();
         });
         return reply.Task;
@@ -319,6 +384,7 @@ internal sealed partial class PurgeWorld
         }
 
         if (by.IsFormer) return new PurgeReport(PurgeOutcome.Failed, "it is not a member");
+        if (run.RingDigest != RingDigest) return new PurgeReport(PurgeOutcome.Overtaken, "members or owners have changed");
         var skipsComparison = Bug == PurgeBug.VectorsNotCompared || (Bug == PurgeBug.VectorsComparedLate && run.Phase == PurgePhase.Raise);
         var nodes = Members.ToDictionary(node => node.Id);
         var members = (Bug == PurgeBug.MemberNotAsked ? Owners : Members).Select(node => node.Id).ToImmutableArray();
@@ -331,20 +397,17 @@ internal sealed partial class PurgeWorld
         return await round.TakeStepAsync(by.Server.Purger!, default).ConfigureAwait(false);
     }
 
-    /// <summary>Heals all faults, then checks the invariants.</summary>
+    /// <summary>Heals all faults, then checks the invariants. The owners return first, and try to purge without the other members.</summary>
     public void HealAndCheck()
     {
         (Loss, FreezeChance) = (0, 0);
-        foreach (var node in Members) node.IsUp = true;
-        for (var round = 0; round < 7; round++)
+        for (var round = 0; round < 9; round++)
         {
-            if (round == 1) Thaw();
+            foreach (var node in round < 2 ? Owners : Members) node.IsUp = true;
+            if (round == 3) Thaw();
             Settle();
-            foreach (var node in Members)
-            {
-                foreach (var (key, target) in node.Hints.ToList()) HandOff(node, key, target);
-            }
-
+            Advance(1);
+            foreach (var node in Members.Where(node => node.IsUp)) HandOffAll(node);
             Settle();
             foreach (var (near, far) in new[] { (A, B), (B, C), (C, B), (B, A), (C, A) }) Run(() => ExchangeAsync(near, far));
             Run(() => PurgeAsync(A));
@@ -371,7 +434,8 @@ internal sealed partial class PurgeWorld
 
     private void Check()
     {
-        if (D.Keys.Any()) throw new SimulationFault($"D still holds {string.Join(',', D.Keys)}.");
+        if (Others.FirstOrDefault(other => other.Keys.Any()) is { } holder)
+            throw new SimulationFault($"{holder} still holds {string.Join(',', holder.Keys)}.");
         var visible = 0UL;
         foreach (var key in Owners.SelectMany(owner => owner.Keys).Distinct())
         {
@@ -400,7 +464,13 @@ internal sealed partial class PurgeWorld
     {
         // A process's in-flight work ends with the process.
         var starts = from.Starts;
-        Post(() => Arrive(from, to, key, record, purgeNumber, acknowledged, () => isSentAgain && from.Starts == starts, hintFor));
+        var ringEpoch = _ringEpoch;
+        Post(() =>
+        {
+            // Like the ring fence, reject the records that were routed before the owners changed.
+            if (ringEpoch < _ownersChangedIn) return;
+            Arrive(from, to, key, record, purgeNumber, acknowledged, () => isSentAgain && from.Starts == starts, hintFor);
+        });
     }
 
     private void Arrive(
@@ -419,10 +489,15 @@ internal sealed partial class PurgeWorld
 
     private ulong MaskOf(Record? record) => record?.Siblings.Aggregate(0UL, (mask, sibling) => mask | _masks.GetValueOrDefault(sibling.WriteId)) ?? 0;
 
+    private ulong MaskOfAll(string key) =>
+        _writes.Index().Where(write => write.Item.Key == key).Aggregate(0UL, (mask, write) => mask | 1UL << write.Index);
+
     public ulong NewId() => (ulong)_random.NextInt64(1, long.MaxValue);
 
     private sealed record Write(string Key, bool IsDelete, ulong Saw, long? ExpiresAt)
     {
+        public HashSet<PurgeNode> Acknowledgers { get; } = [];
+
         public bool IsAcknowledged { get; set; }
     }
 }
