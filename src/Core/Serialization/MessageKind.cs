@@ -189,6 +189,12 @@ public enum MessageKind
     /// <summary><see cref="Protocol.TransferQuery"/>.</summary>
     TransferQuery = 90,
 
+    /// <summary>Asks a member in which partitions it has stray copies or marks.</summary>
+    HoldingsQuery = 91,
+
+    /// <summary>The response to <see cref="HoldingsQuery"/>.</summary>
+    HoldingsReport = 92,
+
     /// <summary>
     /// An <see cref="Protocol.Add"/> with a time to live. Older nodes reject an unknown kind, but would ignore a new field.
     /// </summary>

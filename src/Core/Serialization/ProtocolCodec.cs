@@ -112,6 +112,8 @@ public static class ProtocolCodec
         PurgeRemoved => MessageKind.PurgeRemoved,
         PurgeNumbers => MessageKind.PurgeNumbers,
         PurgePrune => MessageKind.PurgePrune,
+        HoldingsQuery => MessageKind.HoldingsQuery,
+        HoldingsReport => MessageKind.HoldingsReport,
         _ => throw new ArgumentException($"{message.GetType()} has no schema.", nameof(message)),
     };
 
@@ -260,6 +262,8 @@ public static class ProtocolCodec
                 MessageKind.PurgeRaised => PurgeCodec.FromWire(Wire.PurgeRaised.Parser.ParseFrom(span)),
                 MessageKind.PurgeRemoved => PurgeCodec.FromWire(Wire.PurgeRemoved.Parser.ParseFrom(span)),
                 MessageKind.PurgeNumbers => PurgeCodec.FromWire(Wire.PurgeNumbersReply.Parser.ParseFrom(span)),
+                MessageKind.HoldingsQuery => PurgeCodec.FromWire(Wire.HoldingsQuery.Parser.ParseFrom(span)),
+                MessageKind.HoldingsReport => PurgeCodec.FromWire(Wire.HoldingsReport.Parser.ParseFrom(span)),
                 _ => throw new InvalidDataException($"Unknown message kind {(int)kind}."),
             };
         }
@@ -412,6 +416,8 @@ public static class ProtocolCodec
         PurgeRaised raised => PurgeCodec.ToWire(raised),
         PurgeRemoved removed => PurgeCodec.ToWire(removed),
         PurgeNumbers numbers => PurgeCodec.ToWire(numbers),
+        HoldingsQuery query => PurgeCodec.ToWire(query),
+        HoldingsReport report => PurgeCodec.ToWire(report),
         _ => throw new ArgumentException($"{message.GetType()} has no schema.", nameof(message)),
     };
 }

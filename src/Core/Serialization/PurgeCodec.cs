@@ -9,7 +9,7 @@ internal static class PurgeCodec
     {
         var wire = new Wire.PurgeCommand
         {
-            Range = RangeOf(request),
+            Range = ToWire(request.Range),
             Ticket = new Wire.PurgeTicket
             {
                 Number = request.Ticket.Number,
@@ -23,6 +23,12 @@ internal static class PurgeCodec
         {
             wire.Tokens.AddRange(remove.Tokens);
             wire.Hashes.AddRange(remove.Hashes);
+        }
+
+        if (request is PurgeClose close)
+        {
+            wire.Cleared.AddRange(close.Cleared.Select(holder => holder.Value));
+            wire.SurveyedTerm = close.SurveyedTerm;
         }
 
         if (request is PurgePrune prune) wire.Keys.AddRange(prune.Keys.Select(ToWire));
@@ -63,16 +69,39 @@ internal static class PurgeCodec
     public static PurgeRemove RemoveFromWire(Wire.PurgeCommand wire) =>
         new(RangeOf(wire.Range), TicketOf(wire), [.. wire.Tokens], [.. wire.Hashes]);
 
-    public static PurgeClose CloseFromWire(Wire.PurgeCommand wire) => new(RangeOf(wire.Range), TicketOf(wire));
+    public static PurgeClose CloseFromWire(Wire.PurgeCommand wire) => new(RangeOf(wire.Range), TicketOf(wire))
+    {
+        Cleared = [.. wire.Cleared.Select(holder => new ReplicaId(holder))],
+        SurveyedTerm = wire.SurveyedTerm,
+    };
 
     public static Wire.PurgeNumbersQuery ToWire(PurgeNumbersQuery query) =>
-        new() { RingEpoch = (ulong)query.RingEpoch, Range = RangeOf(query) };
+        new() { RingEpoch = (ulong)query.RingEpoch, Range = ToWire(query.Range) };
 
     public static PurgeNumbersQuery FromWire(Wire.PurgeNumbersQuery wire) => new(RangeOf(wire.Range), (long)wire.RingEpoch);
 
-    public static Wire.PurgeRaised ToWire(PurgeRaised raised) => new() { HoldsCopies = raised.HoldsCopies };
+    public static Wire.PurgeRaised ToWire(PurgeRaised raised) => new()
+    {
+        HoldsCopies = raised.HoldsCopies,
+        Holders = { raised.Holders.Select(holder => holder.Value) },
+        SurveyedTerm = raised.SurveyedTerm,
+    };
 
-    public static PurgeRaised FromWire(Wire.PurgeRaised wire) => new(wire.HoldsCopies);
+    public static PurgeRaised FromWire(Wire.PurgeRaised wire) => new(wire.HoldsCopies)
+    {
+        Holders = [.. wire.Holders.Select(holder => new ReplicaId(holder))],
+        SurveyedTerm = wire.SurveyedTerm,
+    };
+
+    public static Wire.HoldingsQuery ToWire(HoldingsQuery query) =>
+        new() { Partitions = { query.Partitions.Select(ToWire) }, Term = query.Term, Range = ToWire(query.Range) };
+
+    public static HoldingsQuery FromWire(Wire.HoldingsQuery wire) =>
+        new([.. wire.Partitions.Select(RangeOf)], wire.Term) { Range = RangeOf(wire.Range) };
+
+    public static Wire.HoldingsReport ToWire(HoldingsReport report) => new() { Held = { report.Held } };
+
+    public static HoldingsReport FromWire(Wire.HoldingsReport wire) => new([.. wire.Held]);
 
     public static Wire.PurgeRemoved ToWire(PurgeRemoved removed) => new() { Count = removed.Count };
 
@@ -83,8 +112,8 @@ internal static class PurgeCodec
 
     public static PurgeNumbers FromWire(Wire.PurgeNumbersReply wire) => new(wire.Encoded.Memory);
 
-    private static Wire.LeafRange RangeOf(RepairRequest request) =>
-        new() { From = request.Range.FromLeaf, Until = request.Range.UntilLeaf, LeafBits = request.Range.LeafBits };
+    private static Wire.LeafRange ToWire(RepairRange range) =>
+        new() { From = range.FromLeaf, Until = range.UntilLeaf, LeafBits = range.LeafBits };
 
     private static RepairRange RangeOf(Wire.LeafRange? range) =>
         range is null ? default : new RepairRange(range.From, range.Until, range.LeafBits);

@@ -11,6 +11,7 @@ internal static class ReplicaWire
         writer.Fixed64(Wire.ReplicaRead.KnownHashFieldNumber, read.KnownHash);
         writer.Number(Wire.ReplicaRead.RegisterLimitBytesFieldNumber, (ulong)read.RegisterLimitBytes);
         writer.Number(Wire.ReplicaRead.PurgeNumberFieldNumber, read.PurgeNumber);
+        writer.Fixed64(Wire.ReplicaRead.HolderFieldNumber, read.Holder.Value);
     }
 
     public static ReplicaRead ReadRead(WireReader reader)
@@ -18,6 +19,7 @@ internal static class ReplicaWire
         ReadOnlyMemory<byte> key = default;
         var (knownHash, purgeNumber) = (0UL, 0UL);
         var registerLimitBytes = 0;
+        var holder = default(ReplicaId);
         while (reader.Next())
         {
             switch (reader.Field, reader.Type)
@@ -31,6 +33,9 @@ internal static class ReplicaWire
                 case (Wire.ReplicaRead.RegisterLimitBytesFieldNumber, WireType.Varint):
                     registerLimitBytes = (int)reader.Varint();
                     break;
+                case (Wire.ReplicaRead.HolderFieldNumber, WireType.Fixed64):
+                    holder = new ReplicaId(reader.Fixed64());
+                    break;
                 case (Wire.ReplicaRead.PurgeNumberFieldNumber, WireType.Varint):
                     purgeNumber = reader.Varint();
                     break;
@@ -40,7 +45,7 @@ internal static class ReplicaWire
             }
         }
 
-        return new ReplicaRead(key, knownHash) { PurgeNumber = purgeNumber, RegisterLimitBytes = registerLimitBytes };
+        return new ReplicaRead(key, knownHash) { PurgeNumber = purgeNumber, RegisterLimitBytes = registerLimitBytes, Holder = holder };
     }
 
     public static void Write(ref WireWriter writer, ReplicaStore store)

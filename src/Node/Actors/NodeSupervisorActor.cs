@@ -173,7 +173,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
             AntiEntropyActor.Props(_node, _disk, _peers, _life, _parts.Repairs, repair, replicas, _parts.Moves.Log), "repair");
         _ringSubscribers.Add(antiEntropy);
         Context.ActorOf(RepairWorkerActor.Props(_parts.RepairJobs.Exchange ?? repair.Exchange, repair.Purge), "repair-worker");
-        Context.ActorOf(ReclaimActor.Props(_node, _disk, _parts.Reclaim, repair.Purge, _parts.Background), "reclaim");
+        Context.ActorOf(ReclaimActor.Props(_node, _disk, _parts.Peers, _parts.Reclaim, repair.Purge, _parts.Background), "reclaim");
         return new RepairStage(repair, settler, handoff, antiEntropy);
     }
 

@@ -43,6 +43,9 @@ internal sealed record GatedFeature(string Name, NodeFeature Level, string Descr
     public static GatedFeature LocalCopies { get; } =
         Add("local-copies", NodeFeature.Version040, "Sending each partition to a new data center only once");
 
+    public static GatedFeature LocalPurges { get; } =
+        Add("local-purges", NodeFeature.Version050, "Purging a partition while members that cannot hold its records are down");
+
     public static GatedFeature MergeableValues { get; } =
         Add("mergeable-values", NodeFeature.Version050, "Updating counters, sets and maps that the cluster merges");
 

@@ -37,6 +37,7 @@ internal sealed class NodeRepair : IRecordWriter, IPurgeStore
         {
             ExpiredBy = () => node.Clocks.DropsBefore,
             CopiesFound = copiesFound,
+            AppliedTerm = () => node.Ring is { } ring && disk.AppliedRing.Epoch >= ring.Epoch ? ring.MarkTerm : 0,
             KeepsTransactionState = key =>
             {
                 disk.TransactionRows.Note(key, hasState: true);
@@ -53,7 +54,13 @@ internal sealed class NodeRepair : IRecordWriter, IPurgeStore
         var send = RemoteReplay.SenderForExchanges(disk.Hints, node.Self, () => node.Ring, peers.IsReachable, replicaClient.AskEachAsync);
         Exchange = new NodeExchange(node, disk, log, Server, send, RateOf(settings.BytesPerSecond, settings.ScalesNetworkRate));
         HintExchange = new NodeExchange(node, disk, log, ServerFor(isReplayingHints: true), send, HintRate);
-        Purge = new NodePurge(node, disk, purger, Server, replicaClient.AskAsync);
+        var sender = new PurgeSender(peers, Server, replicaClient.AskAsync, node.Time);
+        var survey = new HoldingsSurvey(disk.Directory.Purges, sender.AskAsync, () => node.Clocks.VerifiedMilliseconds, node.Time);
+        var shape = new LeafShape(settings.LeafBits);
+        Purge = new NodePurge(peers, disk.Directory.Purges, purger, sender.AskAsync, survey, shape, node.Time, NewPurgeId)
+        {
+            Meters = node.Meters,
+        };
 
         IRateLimiter RateOf(long bytesPerSecond, bool isScaled) =>
             new ScaledRateLimiter(new ByteRateLimiter(bytesPerSecond, node.Time), () => isScaled ? disk.Reserve.MeasuredTableBytes : 0);
@@ -64,7 +71,7 @@ internal sealed class NodeRepair : IRecordWriter, IPurgeStore
             Scheduler = scheduler,
             IsReplayingHints = isReplayingHints,
             IsOwner = range => RoleOf(range) is not { IsOwner: false },
-            IsBehind = range => peers.CatchUp.IsBehind(TokenRange.Of(range).First),
+            IsBehind = range => peers.IsCatchingUp(TokenRange.Of(range).First),
             Purger = purger,
             Settler = settler,
             ExpiredBy = () => node.Clocks.DropsBefore,
@@ -111,6 +118,8 @@ internal sealed class NodeRepair : IRecordWriter, IPurgeStore
     /// <inheritdoc/>
     public Task<ReplicaReply> SettleAsync(CancellationToken cancellation) => _replicaClient.SettleStoresAsync(cancellation);
 
+    private static ulong NewPurgeId() => (ulong)Random.Shared.NextInt64(1, long.MaxValue);
+
     private IngestionTarget IngestionTargetOf(NodeDisk disk, int store) => new(
         disk.Stores[store].TryBeginIngestion,
         new RecordMerge(_node.Self, disk.Directory.Epochs.OfStore(store, _node.PartitionAround), _node.Clock)
@@ -125,12 +134,5 @@ internal sealed class NodeRepair : IRecordWriter, IPurgeStore
     };
 
     /// <summary>Whether this node owns a partition, and in which ring; null if the range is not a partition of the local ring.</summary>
-    private PurgeRole? RoleOf(RepairRange range)
-    {
-        if (_node.Ring is not { } ring || 1L << (int)range.LeafBits < ring.Document.Partitions.Length) return null;
-        var partition = ring.PartitionOf(TokenRange.Of(range).First);
-        return ring.RangeOf(partition) == TokenRange.Of(range)
-            ? new PurgeRole(ring.PurgeDigestOf(partition), ring.WriteOwnerIdsOf(partition).Contains(_node.Self))
-            : null;
-    }
+    private PurgeRole? RoleOf(RepairRange range) => PurgeRole.Of(_node.Ring, range, _node.Self);
 }

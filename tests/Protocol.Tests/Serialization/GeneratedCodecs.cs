@@ -50,9 +50,9 @@ internal static class GeneratedLanes
     public static Wire.LaneAck ToWire(LaneAck ack) => new() { Session = ack.Session, Through = ack.Through, PrefersOthers = ack.PrefersOthers };
 
     public static LaneAck FromWire(Wire.LaneAck wire) => new(wire.Session, wire.Through) { PrefersOthers = wire.PrefersOthers };
-    public static Wire.ReplicaRead ToWire(ReplicaRead read) => new() { Key = Wrap(read.Key), KnownHash = read.KnownHash, PurgeNumber = read.PurgeNumber, RegisterLimitBytes = read.RegisterLimitBytes };
+    public static Wire.ReplicaRead ToWire(ReplicaRead read) => new() { Key = Wrap(read.Key), KnownHash = read.KnownHash, Holder = read.Holder.Value, PurgeNumber = read.PurgeNumber, RegisterLimitBytes = read.RegisterLimitBytes };
 
-    public static ReplicaRead FromWire(Wire.ReplicaRead wire) => new(wire.Key.Memory, wire.KnownHash) { PurgeNumber = wire.PurgeNumber, RegisterLimitBytes = wire.RegisterLimitBytes };
+    public static ReplicaRead FromWire(Wire.ReplicaRead wire) => new(wire.Key.Memory, wire.KnownHash) { Holder = new ReplicaId(wire.Holder), PurgeNumber = wire.PurgeNumber, RegisterLimitBytes = wire.RegisterLimitBytes };
 
     public static Wire.ReplicaStore ToWire(ReplicaStore store) => new()
     {

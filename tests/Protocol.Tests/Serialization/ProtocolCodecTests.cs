@@ -45,7 +45,7 @@ public class ProtocolCodecTests
         TreeQuery=61 LeafQuery=62 RecordQuery=63 RecordPush=64 EntryOffer=65 TreeHashes=71 LeafEntries=72 EntriesWanted=73
         PurgeRaise=80 PurgeList=81 PurgeRemove=82 PurgeClose=83 PurgeNumbersQuery=84 PurgeRaised=85 PurgeRemoved=86 PurgeNumbers=87
         PurgePrune=89
-        TransferQuery=90 AddWithExpiry=100
+        TransferQuery=90 HoldingsQuery=91 HoldingsReport=92 AddWithExpiry=100
         ListKeys=110 KeyPage=111
         ChangeSubscribe=150 ChangeSubscribed=151 ChangePoll=152 ChangeBatch=153 ChangeReplay=154
         WatchKeys=160 WatchBatch=161 ContinueWatch=162 CancelWatch=163 WatchUpdate=164

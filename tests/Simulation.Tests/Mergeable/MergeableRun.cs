@@ -211,7 +211,7 @@ internal sealed class MergeableRun
     private void PurgeLater()
     {
         _simulation.Wait((int)MarkRetention.Milliseconds + 1_000);
-        foreach (var key in _keys) SimPartitionPurge.Start(_simulation, key.Name);
+        foreach (var key in _keys) SimPurger.Start(_simulation, key.Name);
         if (Chance.Of(0.5)) _simulation.RunUntilQuiet();
     }
 
@@ -256,7 +256,7 @@ internal sealed class MergeableRun
             }
 
             var key = Chance.OneOf(_keys);
-            if (Chance.Of(0.03)) SimPartitionPurge.Start(_simulation, key.Name);
+            if (Chance.Of(0.03)) SimPurger.Start(_simulation, key.Name);
             _simulation.Events.After(Chance.Between(0, pauseMicroseconds), () => client.Send(key, () => Next(client, left - 1)));
         }
     }

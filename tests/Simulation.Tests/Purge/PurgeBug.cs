@@ -28,4 +28,19 @@ internal enum PurgeBug
 
     /// <summary>The replicas' records are compared only after the purge number was raised.</summary>
     VectorsComparedLate,
+
+    /// <summary>A coordinator sends a record to a fallback node without marking it.</summary>
+    FallbackNotMarked,
+
+    /// <summary>A replica does not mark a fallback coordinator that reads it.</summary>
+    ReaderNotMarked,
+
+    /// <summary>A new owner does not mark the owner that it replaces.</summary>
+    FormerOwnerNotMarked,
+
+    /// <summary>A coordinator sends a record from before a purge to a fallback node, which has not taken part in that purge.</summary>
+    StaleRecordSent,
+
+    /// <summary>A survey counts an absent member as holding nothing.</summary>
+    AbsentMemberSurveyed,
 }

@@ -125,6 +125,24 @@ public sealed class PurgeCoordinatorTests
         Assert.Equal([2UL], _host.AdoptedPurges);
     }
 
+    [Fact]
+    public void Record_from_before_a_purge_should_not_leave_a_node_that_knows_of_the_purge()
+    {
+        _coordinator.Ring = new Ring(_ring.Document.Needing(NodeFeature.Version050) with { Epoch = 2 });
+        _coordinator.Start(1, new Put(_key, "v1") { WriteId = new WriteId(Guid.Empty, 1) }, deadline: 1000);
+        var dotRequest = _port.Take<AssignDotRequest>(A).Number;
+        var made = Record("v1", A, isTombstone: false);
+        _host.Purge = new PurgeState(2, 1, IsOpen: false);
+        _coordinator.OnResponse(dotRequest, new DotAssigned(made, RecordCodec.Encode(made)) { PurgeNumber = 1 });
+        _coordinator.OnResponse(dotRequest, new ReplicaStored());
+
+        Assert.All(_port.Asks, ask => Assert.Equal(A, ask.Replica));
+        var (check, _) = _port.Take<MarkHolderRequest>(A);
+        _coordinator.OnResponse(check, new ReplicaRefusal(RefusalReason.StalePurge, "") { PurgeNumber = 2 });
+        _coordinator.OnResponse(_port.Take<ReplicaRead>(A).Number, Answer(made, purgeNumber: 2));
+        Assert.Equal(2UL, _port.Take<ReplicaStore>(B).Request.PurgeNumber);
+    }
+
     private void AnswerAll(ulong purgeNumber)
     {
         while (_port.Asks.Count > 0) _coordinator.OnResponse(_port.Take<ReplicaRead>(_port.Asks[0].Replica).Number, Answer(null, purgeNumber));

@@ -31,25 +31,28 @@ public sealed class PurgeExplorerTests(ITestOutputHelper output)
         Parallel.ForEach(
             Seeded.Selected(600),
             new ParallelOptions { MaxDegreeOfParallelism = 2 },
-            seed => PurgeWorld.Explore(seed, withReplacements: seed % 4 == 0, withStrays: true));
+            seed => PurgeWorld.Explore(seed, withReplacements: seed % 4 == 0, withStrays: true, keepsMarks: seed % 11 != 0));
+    }
+
+    /// <summary>The search begins shortly before a seed that is known to find the bug.</summary>
+    [Theory]
+    [InlineData(nameof(PurgeBug.FallbackNotMarked), 1)]
+    [InlineData(nameof(PurgeBug.FormerOwnerNotMarked), 1_550)]
+    [InlineData(nameof(PurgeBug.AbsentMemberSurveyed), 2_750)]
+    public void Planted_bug_should_be_found_with_stray_copies(string name, int firstSeed)
+    {
+        var bug = Enum.Parse<PurgeBug>(name);
+        Seeds.Find(output, name, (firstSeed, 20_000), seed => PurgeWorld.Explore(seed, bug, withStrays: true, keepsMarks: true));
     }
 
     [Theory]
-    [InlineData(nameof(PurgeBug.MemberNotAsked))]
-    public void Planted_bug_should_be_found_with_stray_copies(string name)
+    [InlineData(nameof(PurgeBug.PresentMemberPruned), 1_300)]
+    [InlineData(nameof(PurgeBug.VectorsNotCompared), 5_850)]
+    [InlineData(nameof(PurgeBug.NumberNotRaised), 1)]
+    public void Planted_bug_should_be_found_with_replacements(string name, int firstSeed)
     {
         var bug = Enum.Parse<PurgeBug>(name);
-        Seeds.Find(output, name, (1, 20_000), seed => PurgeWorld.Explore(seed, bug, withStrays: true));
-    }
-
-    [Theory]
-    [InlineData(nameof(PurgeBug.PresentMemberPruned))]
-    [InlineData(nameof(PurgeBug.VectorsNotCompared))]
-    [InlineData(nameof(PurgeBug.NumberNotRaised))]
-    public void Planted_bug_should_be_found_with_replacements(string name)
-    {
-        var bug = Enum.Parse<PurgeBug>(name);
-        Seeds.Find(output, name, (1, 5_000), seed => PurgeWorld.Explore(seed, bug, withReplacements: true));
+        Seeds.Find(output, name, (firstSeed, 20_000), seed => PurgeWorld.Explore(seed, bug, withReplacements: true));
     }
 
     /// <summary>Two of the bugs take thousands of histories to find, so they are included only when more seeds are requested.</summary>

@@ -16,14 +16,18 @@ internal sealed partial class PurgeWorld
     /// <param name="bug">The bug to plant.</param>
     /// <param name="withReplacements">True to also replace owners, and to prune every entry that can be pruned.</param>
     /// <param name="withStrays">True to spread copies over the other members, which are often absent, become owners or are lost.</param>
-    public static void Explore(int seed, PurgeBug bug = PurgeBug.None, bool withReplacements = false, bool withStrays = false)
+    /// <param name="keepsMarks">True to purge with only the members that may hold copies.</param>
+    public static void Explore(
+        int seed, PurgeBug bug = PurgeBug.None, bool withReplacements = false, bool withStrays = false, bool keepsMarks = false)
     {
         SynchronizationContext.SetSynchronizationContext(null);
-        var world = new PurgeWorld(seed, bug) { Loss = seed % 3 == 0 ? 0 : 0.05, AnswerChance = 0.7, FreezeChance = seed % 2 * 0.1 };
+        var world = new PurgeWorld(seed, bug, keepsMarks) { Loss = seed % 3 == 0 ? 0 : 0.05, AnswerChance = 0.7, FreezeChance = seed % 2 * 0.1 };
         try
         {
             var steps = world._random.Next(20, 90);
             world.PadsVectors = withReplacements;
+            world.MinimumReportAge = seed % 5 == 0 ? 5_000 : 0;
+            if (keepsMarks && seed % 7 != 0) world.SkipFirstSurvey();
             if (withStrays) (world.SecondFallbackChance, world.SlowOwnerChance) = (0.5, 0.2);
             for (var step = 0; step < steps; step++)
             {
@@ -36,7 +40,8 @@ internal sealed partial class PurgeWorld
         }
         catch (Exception e) when (e is not SimulationFault)
         {
-            throw new SimulationFault($"seed {seed}: {e}");
+            // A crash must not count as the detection of a planted bug.
+            throw new InvalidOperationException($"seed {seed} has crashed", e);
         }
         catch (SimulationFault e)
         {
@@ -161,28 +166,59 @@ internal sealed partial class PurgeWorld
             case 14 or 15:
                 Settle();
                 break;
+            case 16 or 17 or 18 when _writes.Count < 40:
+                DeleteAndPurge(key);
+                break;
+            case 19 when _writes.Count < 40 && other.IsUp:
+                PutInIsolation(key, other, source: OwnerThatIsUp());
+                break;
+            case 20 when Chance(0.5):
+                foreach (var node in Members) node.IsUp = true;
+                foreach (var node in Members) HandOffAll(node);
+                Settle();
+                break;
         }
+    }
+
+    /// <summary>Deletes a key on all owners and purges it at once, before the other members have handed off their copies.</summary>
+    private void DeleteAndPurge(string key)
+    {
+        foreach (var owner in Owners) owner.IsUp = true;
+        Put(key, A, isDelete: true, seen: Read(key, [.. Owners]));
+        Settle();
+        foreach (var (near, far) in new[] { (A, B), (A, C), (A, B) }) Run(() => ExchangeAsync(near, far));
+        Run(() => PurgeAsync(OwnerThatIsUp()));
     }
 
     /// <summary>A fallback coordinator reads another member, and later stores the versions that it has read with its own write.</summary>
     private void PutAfterRead(string key, PurgeNode coordinator, PurgeNode source)
     {
         if (!source.IsUp) return;
-        var seen = Read(key, source);
-        var starts = coordinator.Starts;
-        Later(() =>
+        var seen = ReadAsFallback(key, coordinator, source);
+        var (starts, term) = (coordinator.Starts, Term);
+        Post(() =>
         {
-            if (_writes.Count < 60 && coordinator.Starts == starts) Put(key, coordinator, seen: seen, keepsSeen: true);
+            if (_writes.Count < 60 && coordinator.Starts == starts && Term == term) Put(key, coordinator, seen: seen, keepsSeen: true);
         });
     }
 
-    /// <summary>A member that reaches no other one accepts a write.</summary>
-    private void PutInIsolation(string key, PurgeNode coordinator)
+    private (Record? Record, ulong PurgeNumber) ReadAsFallback(string key, PurgeNode coordinator, PurgeNode source)
+    {
+        var seen = Read(key, source);
+        if (!KeepsMarks || source == coordinator) return seen;
+        var number = coordinator.Purges.NumberOf(default);
+        if (Bug != PurgeBug.ReaderNotMarked) source.Purges.Mark(default, new StrayMark(coordinator.Id, number));
+        return (seen.Record, Math.Min(seen.PurgeNumber, number));
+    }
+
+    /// <summary>A member that reaches no other one accepts a write, perhaps with the versions that it has just read from a source.</summary>
+    public void PutInIsolation(string key, PurgeNode coordinator, PurgeNode? source = null)
     {
         var others = TakeWaiting();
         var freezeChance = FreezeChance;
         FreezeChance = 0;
-        Put(key, coordinator);
+        if (source is null) Put(key, coordinator);
+        else Put(key, coordinator, seen: ReadAsFallback(key, coordinator, source), keepsSeen: true);
         TakeWaiting();
         others.ForEach(Later);
         FreezeChance = freezeChance;

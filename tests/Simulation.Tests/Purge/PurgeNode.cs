@@ -50,6 +50,12 @@ internal sealed class PurgeNode : IReplicaRows, IRecordWriter, IPurgeStore, IRat
     /// <summary>The candidates of this node's purges. They are lost on restart.</summary>
     public PurgeCandidates Candidates { get; private set; } = null!;
 
+    /// <summary>The reports of other members. They are lost on restart.</summary>
+    public HoldingsSurvey Survey { get; private set; } = null!;
+
+    /// <summary>The last ring that a former member has seen; null for a member.</summary>
+    public long? LastRingEpoch { get; set; }
+
     /// <summary>The number of process starts.</summary>
     public int Starts { get; private set; }
 
@@ -208,6 +214,7 @@ internal sealed class PurgeNode : IReplicaRows, IRecordWriter, IPurgeStore, IRat
         {
             Purges = _directory.Purges,
         };
+        Survey = new HoldingsSurvey(_directory.Purges, (member, query, _) => _world.SurveyAsync(this, member, query), () => _world.Now, _world.Time);
         Marks = new MarkRetention(() => _world.Now, _world.Time);
         Server = new RepairServer(tree: null, this, this, this)
         {
@@ -215,6 +222,7 @@ internal sealed class PurgeNode : IReplicaRows, IRecordWriter, IPurgeStore, IRat
             ExpiredBy = () => _world.Now,
             Purger = new PurgeServer(_directory.Purges, this, this, this, _ => new PurgeRole(_world.RingDigest, IsOwner), Marks)
             {
+                AppliedTerm = () => _world.Term,
                 ExpiredBy = () => _world.Now,
             },
         };

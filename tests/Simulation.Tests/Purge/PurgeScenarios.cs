@@ -88,7 +88,7 @@ public sealed partial class PurgeScenarios
     }
 
     [Fact]
-    public void Down_member_should_block_a_purge()
+    public void Down_member_should_block_a_purge_without_stray_marks()
     {
         PutAndDelete();
         D.IsUp = false;
@@ -351,7 +351,7 @@ public sealed partial class PurgeScenarios
     {
         var held = owner.Read(Key)!;
         var key = System.Text.Encoding.UTF8.GetBytes(Key);
-        var id = _world.Owners.Select(by => by.Candidates.TicketOf(run.Id)).First(ticket => ticket is not null)!.Value;
+        var id = _world.Owners.Select(by => by.Candidates.Of(run.Id)?.Ticket).First(ticket => ticket is not null)!.Value;
         var ticket = new PurgeTicket(run.Number, id, 1, PurgeWorld.Digest);
         var reply = _world.Run(() => owner.Server.AskAsync(new PurgeRemove(PurgeWorld.Range, ticket, [Token.Of(key).Value], [held.Hash(key)]), default));
         Assert.Equal(1u, Assert.IsType<PurgeRemoved>(reply).Count);

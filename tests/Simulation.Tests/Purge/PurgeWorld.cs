@@ -30,6 +30,7 @@ internal sealed partial class PurgeWorld
     private readonly HashSet<ReplicaId> _formerMembers = [];
     private long _ringEpoch = 1;
     private long _ownersChangedIn = 1;
+    private long _termBeganIn = 1;
     private ulong _hot;
     private readonly List<Write> _writes = [];
     private readonly Dictionary<(string Key, Dot Dot), int> _dots = [];
@@ -37,8 +38,9 @@ internal sealed partial class PurgeWorld
     /// <summary>For each write, one bit for itself and for each write that it has seen.</summary>
     private readonly Dictionary<WriteId, ulong> _masks = [];
 
-    public PurgeWorld(int seed, PurgeBug bug = PurgeBug.None)
+    public PurgeWorld(int seed, PurgeBug bug = PurgeBug.None, bool keepsMarks = false)
     {
+        KeepsMarks = keepsMarks;
         _random = new Random(seed);
         Bug = bug;
         Time = new NodeClock(_events);
@@ -47,6 +49,17 @@ internal sealed partial class PurgeWorld
     }
 
     public PurgeBug Bug { get; }
+
+    /// <summary>True if the nodes keep stray marks, as after a finalized upgrade. Otherwise every member takes part in a purge.</summary>
+    public bool KeepsMarks { get; }
+
+    public uint Term => KeepsMarks ? 1 + (uint)_formerMembers.Count : 0;
+
+    /// <summary>True to treat all keys as last-write-wins keys when a purge decides what they need.</summary>
+    public bool IsLastWriteWins { get; set; }
+
+    /// <inheritdoc cref="PurgeScope.MinimumReportAgeMilliseconds"/>
+    public long MinimumReportAge { get; set; }
 
     public NodeClock Time { get; }
 
@@ -77,8 +90,8 @@ internal sealed partial class PurgeWorld
 
     public IEnumerable<PurgeNode> Members => Owners.Concat(Others);
 
-    /// <summary>Changes with every replacement and move.</summary>
-    public ulong RingDigest => Digest + (ulong)_ringEpoch - 1;
+    /// <summary>Changes with the owners and, without stray marks, with the members.</summary>
+    public ulong RingDigest => Digest + (ulong)(KeepsMarks ? _ownersChangedIn : _ringEpoch) - 1;
 
     /// <summary>The fraction of fallback writes that go to <see cref="E"/> instead of <see cref="D"/>.</summary>
     public double SecondFallbackChance { get; set; }
@@ -110,10 +123,10 @@ internal sealed partial class PurgeWorld
     {
         var successor = new PurgeNode(this, $"{owner.Name[0]}{_formerMembers.Count + 1}", isOwner: true);
         Copy([.. Members.Where(member => member != owner)], successor);
-        owner.Successor = successor;
+        MarkFormerOwner(successor, owner);
         Owners = Owners.Replace(owner, successor);
-        _formerMembers.Add(owner.Id);
-        _ownersChangedIn = ++_ringEpoch;
+        Remove(owner, successor);
+        _ownersChangedIn = _ringEpoch;
         return successor;
     }
 
@@ -123,10 +136,8 @@ internal sealed partial class PurgeWorld
         var successor = new PurgeNode(this, $"{other.Name[0]}{_formerMembers.Count + 1}", isOwner: false);
         successor.Purges.TakeAll(Others.First(member => member != other).Purges.Encoded);
         foreach (var write in _writes.Where(write => write.Acknowledgers.Contains(other))) write.IsAcknowledged = false;
-        other.Successor = successor;
         Others = Others.Replace(other, successor);
-        _formerMembers.Add(other.Id);
-        _ringEpoch++;
+        Remove(other, successor);
         return successor;
     }
 
@@ -135,10 +146,31 @@ internal sealed partial class PurgeWorld
     {
         owner.Sync();
         Copy([owner], other);
+        MarkFormerOwner(other, owner);
         (owner.IsOwner, other.IsOwner) = (false, true);
         Owners = Owners.Replace(owner, other);
         Others = Others.Replace(other, owner);
         _ownersChangedIn = ++_ringEpoch;
+    }
+
+    /// <summary>Lets the owners know that no copy is unmarked, as in a new cluster.</summary>
+    public void SkipFirstSurvey()
+    {
+        foreach (var owner in Owners) owner.Purges.NoteSurveyed([TokenRange.All], Term);
+    }
+
+    private void Remove(PurgeNode member, PurgeNode successor)
+    {
+        member.Successor = successor;
+        member.LastRingEpoch = _ringEpoch;
+        _formerMembers.Add(member.Id);
+        _termBeganIn = ++_ringEpoch;
+    }
+
+    /// <summary>Only the new owner is certain to see the ring with the move.</summary>
+    private void MarkFormerOwner(PurgeNode successor, PurgeNode owner)
+    {
+        if (KeepsMarks && Bug != PurgeBug.FormerOwnerNotMarked) successor.Purges.MarkAll([(TokenRange.All, owner.Id)]);
     }
 
     private static void Copy(List<PurgeNode> sources, PurgeNode target)
@@ -236,7 +268,10 @@ internal sealed partial class PurgeWorld
         if (hasHorizon) Advance(2 * ClockMonitor.ToleranceMilliseconds);
         var number = _writes.Count;
         var saw = keepsSeen ? 0 : MaskOf(seen?.Record) | (context ? 0 : MaskOf(at.Held(key)));
-        var write = new Write(key, isDelete, hasHorizon ? MaskOfAll(key) : saw, expiresAt);
+
+        // A horizon hides all earlier writes, but with stray marks it outlasts only the acknowledged ones for certain.
+        var mustHide = hasHorizon ? MaskOfAll(key, earlier => earlier.IsAcknowledged || !KeepsMarks) : 0;
+        var write = new Write(key, isDelete, saw | mustHide, expiresAt) { MayHide = hasHorizon ? MaskOfAll(key, _ => true) : saw };
         var id = new WriteId(new Guid(1, 2, 3, new byte[8]), (ulong)number + 1);
         _masks[id] = saw | 1UL << number;
         var put = new Put(key, $"v{number}") { WriteId = id, TimeToLive = expiresAt is null ? null : TimeSpan.MaxValue, ExpiresAtUnixMilliseconds = expiresAt };
@@ -366,6 +401,19 @@ internal sealed partial class PurgeWorld
         }
     }
 
+    /// <summary>Sends a request to a node that may have left.</summary>
+    private Task<ReplicaReply> SendAsync(PurgeNode from, ReplicaId member, ReplicaRequest request) =>
+        Members.FirstOrDefault(node => node.Id == member) is { } to
+            ? AskAsync(from, to, (RepairRequest)request)
+            : Task.FromResult<ReplicaReply>(new ReplicaRefusal(RefusalReason.Unreachable, "it has left"));
+
+    /// <summary>Sends the query of a survey.</summary>
+    public Task<ReplicaReply> SurveyAsync(PurgeNode from, ReplicaId member, ReplicaRequest query)
+    {
+        var isSkipped = Bug == PurgeBug.AbsentMemberSurveyed && Members.Any(node => node.Id == member && !node.IsUp);
+        return isSkipped ? Task.FromResult<ReplicaReply>(new HoldingsReport([])) : SendAsync(from, member, query);
+    }
+
     /// <summary>Runs a purge on one replica until it ends or has failed several times.</summary>
     public Task<PurgeRun> PurgeAsync(PurgeNode by) => PurgeRun.ToEndAsync(run => StepAsync(by, run), NewId, Time);
 
@@ -376,6 +424,7 @@ internal sealed partial class PurgeWorld
         {
             var isNeeded = by.Purges.Of(TokenRange.All).Pruned is not null || by.Keys.Select(by.Read).OfType<Record>().Any(record =>
                 record.IsGone(Now) || by.Marks.IsToPrune(record) || Pruning.IsOvergrown(record, IsFormerMember));
+            isNeeded |= by.Purges.Of(TokenRange.All).IsOpen || Owners.Any(HasMarks);
             return new PurgeReport(isNeeded ? PurgeOutcome.Done : PurgeOutcome.Nothing)
             {
                 Number = by.Purges.Of(TokenRange.All).Number,
@@ -387,20 +436,30 @@ internal sealed partial class PurgeWorld
         if (run.RingDigest != RingDigest) return new PurgeReport(PurgeOutcome.Overtaken, "members or owners have changed");
         var skipsComparison = Bug == PurgeBug.VectorsNotCompared || (Bug == PurgeBug.VectorsComparedLate && run.Phase == PurgePhase.Raise);
         var nodes = Members.ToDictionary(node => node.Id);
-        var members = (Bug == PurgeBug.MemberNotAsked ? Owners : Members).Select(node => node.Id).ToImmutableArray();
+        var topology = new PurgeTopology
+        {
+            Range = Range,
+            RingEpoch = 1,
+            Term = Term,
+            Owners = [.. Owners.Select(node => node.Id)],
+            Others = Bug == PurgeBug.MemberNotAsked ? [] : [.. Others.Select(node => node.Id)],
+            IsFormer = id => !nodes.ContainsKey(id),
+            NameOf = id => nodes.GetValueOrDefault(id)?.Name ?? "a former member",
+            IsLastWriteWins = _ => IsLastWriteWins,
+        };
         var round = new PurgeRound(
-            Range, run, 1, [.. Owners.Select(node => node.Id)], members, by.Candidates,
+            topology, run, by.Candidates,
             (member, request, _) => skipsComparison && request is EntryOffer
                 ? Task.FromResult<ReplicaReply>(new EntriesWanted([]))
-                : AskAsync(by, nodes[member], (RepairRequest)request),
-            id => nodes[id].Name);
+                : SendAsync(by, member, request),
+            (neededAfter, cancellation) => by.Survey.RefreshAsync(topology, neededAfter, MinimumReportAge, () => [], cancellation));
         return await round.TakeStepAsync(by.Server.Purger!, default).ConfigureAwait(false);
     }
 
     /// <summary>Heals all faults, then checks the invariants. The owners return first, and try to purge without the other members.</summary>
     public void HealAndCheck()
     {
-        (Loss, FreezeChance) = (0, 0);
+        (Loss, FreezeChance, MinimumReportAge) = (0, 0, 0);
         for (var round = 0; round < 9; round++)
         {
             foreach (var node in round < 2 ? Owners : Members) node.IsUp = true;
@@ -432,8 +491,11 @@ internal sealed partial class PurgeWorld
         return task.GetAwaiter().GetResult();
     }
 
+    private static bool HasMarks(PurgeNode node) => !node.Purges.MarksOf(TokenRange.All).Holders.IsEmpty;
+
     private void Check()
     {
+        if (Owners.FirstOrDefault(HasMarks) is { } marking) throw new SimulationFault($"{marking} still has stray marks.");
         if (Others.FirstOrDefault(other => other.Keys.Any()) is { } holder)
             throw new SimulationFault($"{holder} still holds {string.Join(',', holder.Keys)}.");
         var visible = 0UL;
@@ -454,7 +516,7 @@ internal sealed partial class PurgeWorld
             var later = _writes.FindIndex(other => other.IsAcknowledged && (other.Saw & 1UL << i) != 0);
             if (isVisible && later >= 0) throw new SimulationFault($"The write {i} of {write.Key} came back: the write {later} had seen it.");
             var isDue = write is { IsAcknowledged: true, IsDelete: false } && !(write.ExpiresAt <= Now);
-            if (isDue && !isVisible && !_writes.Any(other => (other.Saw & 1UL << i) != 0)) throw new SimulationFault($"The write {i} of {write.Key} was acknowledged and is lost.");
+            if (isDue && !isVisible && !_writes.Any(other => (other.MayHide & 1UL << i) != 0)) throw new SimulationFault($"The write {i} of {write.Key} was acknowledged and is lost.");
         }
     }
 
@@ -464,13 +526,27 @@ internal sealed partial class PurgeWorld
     {
         // A process's in-flight work ends with the process.
         var starts = from.Starts;
-        var ringEpoch = _ringEpoch;
-        Post(() =>
+        var ringEpoch = KeepsMarks ? from.LastRingEpoch ?? _ringEpoch : _ringEpoch;
+        if (KeepsMarks && hintFor is not null && Chance(FreezeChance)) _frozen.Add(Dispatch);
+        else Dispatch();
+
+        void Dispatch()
         {
-            // Like the ring fence, reject the records that were routed before the owners changed.
-            if (ringEpoch < _ownersChangedIn) return;
-            Arrive(from, to, key, record, purgeNumber, acknowledged, () => isSentAgain && from.Starts == starts, hintFor);
-        });
+            if (KeepsMarks && hintFor is not null && (from.Starts != starts || !TryMarkFallback(from, to, purgeNumber))) return;
+            Post(() =>
+            {
+                // Like the ring fence, reject the records that were routed before the owners changed, and stray copies of earlier terms.
+                if (ringEpoch < _ownersChangedIn || (KeepsMarks && hintFor is not null && ringEpoch < _termBeganIn)) return;
+                Arrive(from, to, key, record, purgeNumber, acknowledged, () => isSentAgain && from.Starts == starts, hintFor);
+            });
+        }
+    }
+
+    /// <summary>Does what a <see cref="MarkHolderRequest"/> does. Returns false if the record must not be sent.</summary>
+    private bool TryMarkFallback(PurgeNode from, PurgeNode to, ulong purgeNumber)
+    {
+        if (Bug != PurgeBug.FallbackNotMarked) from.Purges.Mark(default, new StrayMark(to.Id, purgeNumber));
+        return purgeNumber >= from.Purges.NumberOf(default) || Bug == PurgeBug.StaleRecordSent;
     }
 
     private void Arrive(
@@ -489,8 +565,8 @@ internal sealed partial class PurgeWorld
 
     private ulong MaskOf(Record? record) => record?.Siblings.Aggregate(0UL, (mask, sibling) => mask | _masks.GetValueOrDefault(sibling.WriteId)) ?? 0;
 
-    private ulong MaskOfAll(string key) =>
-        _writes.Index().Where(write => write.Item.Key == key).Aggregate(0UL, (mask, write) => mask | 1UL << write.Index);
+    private ulong MaskOfAll(string key, Func<Write, bool> matches) => _writes.Index()
+        .Where(write => write.Item.Key == key && matches(write.Item)).Aggregate(0UL, (mask, write) => mask | 1UL << write.Index);
 
     public ulong NewId() => (ulong)_random.NextInt64(1, long.MaxValue);
 
@@ -499,5 +575,8 @@ internal sealed partial class PurgeWorld
         public HashSet<PurgeNode> Acknowledgers { get; } = [];
 
         public bool IsAcknowledged { get; set; }
+
+        /// <summary>The writes that need not be visible after this one.</summary>
+        public ulong MayHide { get; init; }
     }
 }

@@ -56,9 +56,9 @@ public sealed class RetriedWritePurgeTests
         for (var epoch = 0; epoch < Pruning.PruneFrom; epoch++)
         {
             var coordinator = _simulation.OwnersOf(Key)[0];
-            coordinator.Crash();
+            EventQueue.RunInline(coordinator.Crash);
             coordinator.Disk.Epoch++;
-            coordinator.Start();
+            EventQueue.RunInline(coordinator.Start);
             Send(WriteOf("second"));
         }
 

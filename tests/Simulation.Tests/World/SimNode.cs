@@ -35,6 +35,7 @@ internal sealed class SimNode : ICoordinatorPort
     private SimRelays? _writeRelays;
     private SimRelays? _hintRelays;
     private SimMover? _mover;
+    private SimPurger? _purger;
     private SimTransactions? _transactions;
 
     public SimNode(Simulation simulation, string name, ReplicaId id)
@@ -81,6 +82,8 @@ internal sealed class SimNode : ICoordinatorPort
     public SimHandoff Handoff => _handoff!;
 
     public SimMover Mover => _mover ??= new SimMover(this);
+
+    public SimPurger Purger => _purger ??= new SimPurger(this);
 
     public SimTransactions Transactions => _transactions ??= new SimTransactions(this);
 
@@ -139,7 +142,7 @@ internal sealed class SimNode : ICoordinatorPort
         var hasCrashed = Incarnation > 0 && !Disk.IsCleanlyStopped;
         if (!Disk.IsCleanlyStopped && Simulation.Bug != PlantedBug.EpochNotRaisedAfterCrash) Disk.Epoch++;
         Disk.IsCleanlyStopped = false;
-        (_mover, _transactions) = (null, null);
+        (_mover, _transactions, _purger) = (null, null, null);
         Clocks = new ClockMonitor(Time);
         Clocks.Use(Simulation.Nodes.Select(node => node.Id));
         Watches = Simulation.Watches is { } shape ? new SimWatches(this, shape) : null;
@@ -174,6 +177,7 @@ internal sealed class SimNode : ICoordinatorPort
     {
         if (ring.Epoch <= Ring.Epoch || !IsUp || IsPaused) return;
         if (Simulation.Trace.IsOn) Simulation.Trace.Add($"{this} goes by ring {ring.Epoch}");
+        Replica.Purges.UseRing(Ring.Document, ring.Document, Id);
         Disk.Ring = ring;
         // A read whose owners have changed restarts and discards earlier responses.
         foreach (var (attempt, _, _) in _tickets.Values)

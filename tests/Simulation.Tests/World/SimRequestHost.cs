@@ -81,7 +81,7 @@ internal sealed class SimRequestHost : IRequestHost, IPeerView
     {
         if (_node.IsCatchingUp) return true;
         var isAnyHeard = _node.CatchUp.Unheard < Simulation.Nodes.Length - 1;
-        return _node.CatchUp.IsBehind(token) && !(Simulation.Bug == PlantedBug.CaughtUpTooEarly && isAnyHeard);
+        return _node.CatchUp.IsBehind(token, this, _node.Replica.Purges) && !(Simulation.Bug == PlantedBug.CaughtUpTooEarly && isAnyHeard);
     }
 
     public bool Supports(ReplicaId member, NodeFeature feature) => feature switch

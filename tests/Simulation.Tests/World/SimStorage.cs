@@ -23,8 +23,10 @@ internal class SimStorage : IStorePort, IStoreObserver
         Node = node;
         Engine = new SimEngine(node);
         Hints.Load(Engine);
-        Purges = new PurgeTable(bytes => node.Disk.Purges = bytes) { PartitionAround = token => node.Ring.RangeOf(node.Ring.PartitionOf(token)) };
-        if (node.Disk.Purges is { } kept) Purges.TakeAll(kept);
+        void Persist(byte[] bytes) => node.Disk.Purges = bytes;
+        Purges = node.Disk.Purges is { } stored ? PurgeTable.Load(stored, Persist) : new PurgeTable(Persist);
+        Purges.PartitionAround = token => node.Ring.RangeOf(node.Ring.PartitionOf(token));
+        Purges.UseRing(before: null, node.Ring.Document, node.Id);
         _merge = new RecordMerge(node.Id, new WholeEpoch(node.Disk.Epoch, RaiseEpoch), node.Clock) { Purges = Purges };
         (node.Disk.Keys ??= new SimKeyIndex(node)).Start();
         node.Disk.Cache = new RowCache(new byte[Simulation.RowCacheBytes]);

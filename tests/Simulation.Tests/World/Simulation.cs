@@ -85,6 +85,7 @@ internal sealed class Simulation
         var document = RingOf([.. Nodes.Take(names.Count - spares)], partitions, replicas, writeQuorum, readQuorum, isScripted);
         // Every fourth seed uses the formats from before the upgrade, and so do the recorded seeds of the planted bugs.
         if (bug == PlantedBug.None && seed % 4 != 0) document = document.Needing(NodeFeature.Version040);
+        if (bug == PlantedBug.None && seed % 4 == 3) document = document.Needing(NodeFeature.Version050);
         Ring = new Ring(document);
         RingWithoutPolicies = new Ring(document with { ConflictRules = [] });
         foreach (var node in Nodes) node.Disk.Ring = Ring;

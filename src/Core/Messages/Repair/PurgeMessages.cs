@@ -11,7 +11,7 @@ namespace AkkaKv.Protocol;
 /// A random ID, because two purges may choose the same number. 0 only before any member has raised its number (<see cref="PurgeList"/>).
 /// </param>
 /// <param name="RingEpoch">The epoch of the ring that the purging node uses.</param>
-/// <param name="RingDigest">A digest of that ring's members and the partition's owners. A receiver with a different digest rejects.</param>
+/// <param name="RingDigest">A digest of the partition's placement in that ring. A receiver with a different digest rejects.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 public readonly record struct PurgeTicket(ulong Number, ulong Id, long RingEpoch, ulong RingDigest);
 
@@ -96,7 +96,14 @@ public sealed record PrunedKey(ulong Token, ulong Hash, ImmutableArray<VersionAc
 /// <param name="Range">The partition.</param>
 /// <param name="Ticket">The purge.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-public sealed record PurgeClose(RepairRange Range, PurgeTicket Ticket) : PurgeRequest(Range, Ticket);
+public sealed record PurgeClose(RepairRange Range, PurgeTicket Ticket) : PurgeRequest(Range, Ticket)
+{
+    /// <summary>The members that had no stray copies. Their marks from before this purge are no longer needed.</summary>
+    internal ImmutableArray<ReplicaId> Cleared { get; init; } = [];
+
+    /// <summary>The highest <see cref="PurgeRaised.SurveyedTerm"/> that a member has reported.</summary>
+    internal uint SurveyedTerm { get; init; }
+}
 
 /// <summary>
 /// Requests the purge numbers of all partitions, which a new member needs before it accepts any record. The response is
@@ -112,7 +119,29 @@ public sealed record PurgeNumbersQuery(RepairRange Range, long RingEpoch) : Repa
 /// True if the member holds records of the partition without owning it. Such stray copies block the purge.
 /// </param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-public sealed record PurgeRaised(bool HoldsCopies) : ReplicaReply;
+public sealed record PurgeRaised(bool HoldsCopies) : ReplicaReply
+{
+    /// <summary>The members to which the sender may have given records of the partition. They must raise the number too.</summary>
+    internal ImmutableArray<ReplicaId> Holders { get; init; } = [];
+
+    /// <summary>The latest mark term in which all members have reported their holdings of the partition; 0 for none.</summary>
+    internal uint SurveyedTerm { get; init; }
+}
+
+/// <summary>
+/// Asks a member in which partitions it has records or stray marks. The response is <see cref="HoldingsReport"/>, or
+/// <see cref="RefusalReason.StaleRing"/> from a member whose stores do not enforce the term yet.
+/// </summary>
+/// <param name="Partitions">Partitions that the member does not own; at most <see cref="MaximumPartitions"/>.</param>
+/// <param name="Term">The mark term of the sender's ring.</param>
+internal sealed record HoldingsQuery(ImmutableArray<RepairRange> Partitions, uint Term) : RepairRequest(new RepairRange(0, 1, 0))
+{
+    public const int MaximumPartitions = 256;
+}
+
+/// <summary>The response to a <see cref="HoldingsQuery"/>.</summary>
+/// <param name="Held">The indexes, in the query, of the partitions in which the member has records or stray marks.</param>
+internal sealed record HoldingsReport(ImmutableArray<uint> Held) : ReplicaReply;
 
 /// <summary>The owner has purged or pruned records.</summary>
 /// <param name="Count">The number of records affected. Records that changed in the meantime are skipped.</param>

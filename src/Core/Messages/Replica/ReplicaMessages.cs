@@ -29,6 +29,11 @@ public sealed record ReplicaRead(ReadOnlyMemory<byte> Key, ulong KnownHash = 0) 
     /// <inheritdoc cref="RegisterRequest.RegisterLimitBytes"/>
     internal int RegisterLimitBytes { get; init; }
 
+    /// <summary>
+    /// The coordinator, if it may store the record without owning it; otherwise the default. The replica marks it before it reads.
+    /// </summary>
+    internal ReplicaId Holder { get; init; }
+
     internal override Token? RowToken => Token.Of(Key.Span);
 }
 

@@ -151,7 +151,7 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers, IDisposable
         if (_disk.Gate.WhyUnverified(request) is { } unverified) return unverified;
         if (_node.Ring is not { } ring) return new ReplicaRefusal(RefusalReason.StaleRing, "this node has no ring yet");
         // These responses promise to reject purges under older rings, which only a stored ring guarantees across a restart.
-        if (request is PurgeNumbersQuery or PurgeRequest && _disk.Ring.Failure is { } failure)
+        if (request is PurgeNumbersQuery or PurgeRequest or HoldingsQuery && _disk.Ring.Failure is { } failure)
             return new ReplicaRefusal(RefusalReason.ReadOnly, failure);
         if (request is PurgeNumbersQuery query)
         {
@@ -160,8 +160,8 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers, IDisposable
                 : new ReplicaRefusal(RefusalReason.StaleRing, $"this node is still on ring epoch {ring.Document.Epoch}");
         }
 
-        // A purge involves all members, including those that do not own the partition.
-        if (request is PurgeRequest) return null;
+        // A purge also involves members that do not own the partition.
+        if (request is PurgeRequest or HoldingsQuery) return null;
         var fenceEpoch = (request as TransferQuery)?.RingEpoch;
         return OwnerCheck.RefusalOf(_node.Self, _disk, ring, request.Range, fenceEpoch)
             ?? LocalCopy.RefusalOf(_node.Self, ring, request.Range, fenceEpoch, _transfers);
@@ -215,9 +215,9 @@ internal sealed class AntiEntropyActor : ReceiveActor, IWithTimers, IDisposable
     private void BeginPruning()
     {
         if (_isPruning || _node.Ring is not { } ring) return;
-        if (_disk.Directory.Purges.LongVectors.Next(Monotonic.Milliseconds(_node.Time)) is not { } range) return;
-        // Pruning is part of a purge, and a purge is blocked while any member is unreachable.
-        if (ring.Members.Any(member => member.ReplicaId != _node.Self && !_peers.IsReachable(member.ReplicaId))) return;
+        var purges = _disk.Directory.Purges;
+        bool CanPurge(TokenRange due) => PartitionBlockers.Of(ring, ring.PartitionOf(due.First), purges, _peers) is null;
+        if (purges.LongVectors.Next(Monotonic.Milliseconds(_node.Time), CanPurge) is not { } range) return;
         _isPruning = true;
         var (self, stopping, partition) = (_self, _stopping.Token, ring.PartitionOf(range.First));
         Task.Run(async () =>

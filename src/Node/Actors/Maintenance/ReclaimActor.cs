@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using AkkaKv.Protocol;
+using AkkaKv.Storage;
 
 namespace AkkaKv.Node;
 
@@ -27,10 +28,15 @@ internal sealed class ReclaimActor : ReceiveActor, IWithTimers, IDisposable
     private Task _purging = Task.CompletedTask;
     private ForcedCompaction? _compaction;
 
-    public ReclaimActor(NodeContext node, NodeDisk disk, ReclaimHandle reclaim, NodePurge purge, BackgroundScheduler background)
+    public ReclaimActor(
+        NodeContext node, NodeDisk disk, PeerTable peers, ReclaimHandle reclaim, NodePurge purge, BackgroundScheduler background)
     {
         (_node, _disk, _reclaim, _purge) = (node, disk, reclaim, purge);
-        _scheduler = new PurgeScheduler(node, reclaim.Space, reclaim.Blockers, purge, background);
+        var interval = (long)node.Settings.Reclaim.PurgeInterval.TotalMilliseconds;
+        _scheduler = new PurgeScheduler(peers, disk.Directory.Purges, purge, interval, node.Time)
+        {
+            TimeShare = () => background.ShareOf(WorkClass.Repair),
+        };
         Receive<Tick>(_ => OnTick());
         Receive<CompactionQuery>(OnQuery);
     }
@@ -38,8 +44,9 @@ internal sealed class ReclaimActor : ReceiveActor, IWithTimers, IDisposable
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(NodeContext node, NodeDisk disk, ReclaimHandle reclaim, NodePurge purge, BackgroundScheduler background) =>
-        Akka.Actor.Props.Create(() => new ReclaimActor(node, disk, reclaim, purge, background));
+    public static Props Props(
+        NodeContext node, NodeDisk disk, PeerTable peers, ReclaimHandle reclaim, NodePurge purge, BackgroundScheduler background) =>
+        Akka.Actor.Props.Create(() => new ReclaimActor(node, disk, peers, reclaim, purge, background));
 
     /// <summary>Called by Akka after the actor has stopped.</summary>
     public void Dispose() => _stopping.Dispose();
@@ -62,13 +69,25 @@ internal sealed class ReclaimActor : ReceiveActor, IWithTimers, IDisposable
         {
             try
             {
-                await _scheduler.RunDueAsync(stopping).ConfigureAwait(false);
+                await RunDueAsync(stopping).ConfigureAwait(false);
             }
             catch (Exception e)
             {
                 if (!stopping.IsCancellationRequested) _log.Warning("Failed to schedule purges; will retry: {0}", e.Message);
             }
         });
+    }
+
+    private async Task RunDueAsync(CancellationToken stopping)
+    {
+        var space = _reclaim.Space;
+        await space.RefreshAsync().ConfigureAwait(false);
+        if (!_node.Settings.RepairJobs.Purges) return;
+
+        // The total is cached, and is more accurate than the estimate for one partition.
+        var isClean = space.Latest is { TombstoneRows: 0, ExpiredRows: 0 };
+        await _scheduler.RunDueAsync(range => isClean ? new SpaceEstimate() : space.Estimate(range), stopping).ConfigureAwait(false);
+        _reclaim.Blockers.LatestFailure = _scheduler.BlockedBy;
     }
 
     private void OnQuery(CompactionQuery query)

@@ -59,7 +59,7 @@ internal sealed class RepairStarterActor : ReceiveActor, IWithTimers
         if (!_node.Settings.Repair.IsEnabled || !_peers.Features.AllKnow(NodeFeature.Reclaim) || _node.Ring is not { } ring) return;
         var region = StartRegion();
         var (interval, now) = ((long)Settings.RoundInterval.TotalMilliseconds, _node.Clocks.PhysicalMilliseconds);
-        foreach (var partition in PurgeScheduler.PartitionsLedBy(_node, ring))
+        foreach (var partition in MaintenanceOrder.PartitionsLedBy(ring, _node.Self))
         {
             if (FirstRounds.IsDue(partition, ring.Document.Partitions.Length, interval, _startedAt, now))
                 region.Tell(new RepairOrder(partition, RepairVerb.Touch));

@@ -76,6 +76,7 @@ internal sealed class Ring
 
         _members = document.Members.ToDictionary(member => member.ReplicaId);
         _present = [.. document.Members.Where(member => member.IsPresent)];
+        MarkTerm = StrayMarks.TermOf(document);
         _names = UniqueNames(document.Members);
         _names.Add(VersionActor.Agreement.Replica, "agreed");
         _names.Add(VersionActor.Restore, "restored");
@@ -123,6 +124,9 @@ internal sealed class Ring
     /// <summary>The default W and R.</summary>
     public DefaultQuorums Quorums { get; }
 
+    /// <inheritdoc cref="StrayMarks.TermOf"/>
+    public uint MarkTerm { get; }
+
     /// <summary>The ring epoch.</summary>
     public long Epoch => Document.Epoch;
 
@@ -141,14 +145,15 @@ internal sealed class Ring
         new Token(partition == Document.Partitions.Length - 1 ? ulong.MaxValue : StartOf(partition + 1).Value - 1));
 
     /// <summary>
-    /// An order-independent hash of the replica IDs of all members and of the partition's old and new owners. The sender and the receiver
-    /// of a purge command must agree on both sets. Otherwise one of them could mistake a node for an owner, and that node would never be
-    /// checked for stray copies.
+    /// An order-independent hash of the partition's old and new owners. The sender and the receiver of a purge command must agree on them.
+    /// Otherwise one of them could mistake a node for an owner, and that node would never be checked for stray copies. Without stray marks,
+    /// they must also agree on the members.
     /// </summary>
     public ulong PurgeDigestOf(int partition)
     {
         var ids = new List<ulong> { (ulong)Document.Partitions.Length };
-        ids.AddRange(Members.Select(member => member.ReplicaId.Value).Order());
+        if (MarkTerm == 0) ids.AddRange(Members.Select(member => member.ReplicaId.Value).Order());
+        else ids.AddRange([(ulong)PartitionAt(partition).ChangedInEpoch, (ulong)Document.Generation]);
         ids.Add(0);
         ids.AddRange(WriteOwnerIdsOf(partition).Select(owner => owner.Value).Order());
         var bytes = new byte[ids.Count * sizeof(ulong)];

@@ -33,6 +33,9 @@ internal interface ILocalSide : IRepairSide
     /// <exception cref="IOException">The floor cannot be written.</exception>
     void AdoptFloor(RepairRange range, RegisterFloor floor);
 
+    /// <summary>Adopts a partition's purge number from another owner. Durable on return.</summary>
+    void AdoptPurgeNumber(RepairRange range, ulong number);
+
     /// <summary>Reads the records for the row keys, in order. Missing records are null.</summary>
     /// <exception cref="RefusalException">A record cannot be read.</exception>
     Task<ImmutableArray<Record?>> ReadAsync(IReadOnlyList<ReadOnlyMemory<byte>> rowKeys, CancellationToken cancellation);

@@ -69,6 +69,9 @@ internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordW
     public void AdoptFloor(RepairRange range, RegisterFloor floor) => Purges.RaiseFloor(TokenRange.Of(range), floor);
 
     /// <inheritdoc/>
+    public void AdoptPurgeNumber(RepairRange range, ulong number) => Purges.Adopt(TokenRange.Of(range), number);
+
+    /// <inheritdoc/>
     public Task<ReplicaReply> AskAsync(RepairRequest request, CancellationToken cancellation) =>
         AskAsync(request, long.MaxValue, cancellation);
 
@@ -87,6 +90,7 @@ internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordW
                 TransferQuery query => await ServeAsync(WorkOf(query), () => Range(query), cancellation).ConfigureAwait(false),
                 EntryOffer offer => await ServeAsync(WorkOf(offer), () => Lacking(offer), cancellation).ConfigureAwait(false),
                 PurgeRequest purge when Purger is { } purger => await purger.HandleAsync(purge, cancellation).ConfigureAwait(false),
+                HoldingsQuery query when Purger is { } purger => await purger.ReportAsync(query, cancellation).ConfigureAwait(false),
                 PurgeNumbersQuery => new PurgeNumbers(Purges.Encoded),
                 _ => new ReplicaRefusal(RefusalReason.NotComparable, $"unsupported request {request.GetType().Name}"),
             };
@@ -130,8 +134,7 @@ internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordW
     private static string? Validate(RepairRequest request)
     {
         var range = request.Range;
-        if (range.LeafBits > LeafShape.SliceBits || range.FromLeaf >= range.UntilLeaf || range.UntilLeaf > 1u << (int)range.LeafBits)
-            return $"leaf range [{range.FromLeaf}, {range.UntilLeaf}) of 2^{range.LeafBits} is not a valid partition";
+        if (!IsValid(range)) return $"leaf range [{range.FromLeaf}, {range.UntilLeaf}) of 2^{range.LeafBits} is not a valid partition";
         return request switch
         {
             LeafQuery { Limit: 0 or > LeafQuery.MaximumLimit } query =>
@@ -149,6 +152,8 @@ internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordW
             PurgeList { Limit: 0 or > LeafQuery.MaximumLimit } => "the request exceeds the size limit",
             PurgeRemove remove when remove.Tokens.Length != remove.Hashes.Length || remove.Tokens.Length > PurgeRemove.MaximumRecords =>
                 "the token and hash counts differ or exceed the limit",
+            HoldingsQuery query when query.Partitions.Length > HoldingsQuery.MaximumPartitions || !query.Partitions.All(IsValid) =>
+                "too many partitions, or invalid ones",
             PurgePrune prune when prune.Keys.Length > PurgePrune.MaximumKeys => "too many keys",
             EntryOffer offer when offer.Tokens.Length != offer.Hashes.Length => "the token and hash counts differ",
             _ => null,
@@ -161,6 +166,9 @@ internal sealed class RepairServer(MerkleTree? tree, IReplicaRows rows, IRecordW
         var (range, bits) = (query.Range, (int)query.SubleafBits);
         return new RepairRange(range.FromLeaf << bits, range.UntilLeaf << bits, range.LeafBits + query.SubleafBits);
     }
+
+    private static bool IsValid(RepairRange range) =>
+        range.LeafBits <= LeafShape.SliceBits && range.FromLeaf < range.UntilLeaf && range.UntilLeaf <= 1u << (int)range.LeafBits;
 
     /// <summary>True if the tree nodes are in ascending order and lie entirely within the partition.</summary>
     private static bool IsWithin(ImmutableArray<uint> nodes, int level, RepairRange range)

@@ -62,6 +62,8 @@ internal sealed class RangeCopy(
             cancellation.ThrowIfCancellationRequested();
             var frame = frames.Current;
             if (frame.Floor != floor) local.AdoptFloor(request.Partition, floor = frame.Floor);
+            // A new owner has missed the partition's purges, and needs their number even if no row is left.
+            if (frame.PurgeNumber > local.PurgeOf(request.Partition).Number) local.AdoptPurgeNumber(request.Partition, frame.PurgeNumber);
             using (await Scheduler.BeginAsync(request.Work, cancellation).ConfigureAwait(false))
             {
                 foreach (var row in frame.Rows) load.Add(row.RowKey.Span, row.Record, frame.PurgeNumber);
@@ -120,6 +122,8 @@ internal sealed class RangeCopy(
         public PurgeView PurgeOf(RepairRange range) => local.PurgeOf(range) with { IsOpen = false };
 
         public void AdoptFloor(RepairRange range, RegisterFloor floor) => local.AdoptFloor(range, floor);
+
+        public void AdoptPurgeNumber(RepairRange range, ulong number) => local.AdoptPurgeNumber(range, number);
 
         public Task<ReplicaReply> AskAsync(RepairRequest request, CancellationToken cancellation) => local.AskAsync(request, cancellation);
 

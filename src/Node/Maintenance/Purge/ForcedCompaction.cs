@@ -9,6 +9,8 @@ internal sealed class ForcedCompaction(NodeContext node, NodeDisk disk, ReclaimH
     /// <summary>A purge that finds stray copies starts their handoff, so a retry often succeeds.</summary>
     private const int PurgeAttempts = 3;
 
+    private const string RingChanged = "the ring changed during the run";
+
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
@@ -63,22 +65,24 @@ internal sealed class ForcedCompaction(NodeContext node, NodeDisk disk, ReclaimH
     /// <summary>Surveys every partition instead of trusting the estimates, which do not cover tables written by older releases.</summary>
     private async Task PurgeAsync(Ring ring, CancellationToken cancellation)
     {
-        var pending = PurgeScheduler.PartitionsLedBy(node, ring);
+        var pending = MaintenanceOrder.PartitionsLedBy(ring, node.Self).ToList();
         _progress = _progress with { Partitions = pending.Count };
+        string? lastingBlocker = null;
         for (var attempt = 0; attempt < PurgeAttempts && pending.Count > 0; attempt++)
         {
             if (attempt > 0) await Task.Delay(RetryDelay, node.Time, cancellation).ConfigureAwait(false);
             var blocked = new List<int>();
             foreach (var partition in pending)
             {
-                if (BlockerOfAll(ring) is { } blocker)
+                if (BlockerOf(ring, partition) is { } blocker)
                 {
-                    _progress = _progress with { BlockedBy = blocker };
-                    return;
+                    lastingBlocker = blocker;
+                    continue;
                 }
 
                 var result = await purge.RunAsync(partition, PurgeScope.All, cancellation).ConfigureAwait(false);
                 if (result.BlockedBy is not null) blocked.Add(partition);
+                lastingBlocker ??= result.HeldBackBy;
                 _progress = _progress with
                 {
                     PartitionsPurged = _progress.PartitionsPurged + (result.BlockedBy is null ? 1 : 0),
@@ -90,9 +94,14 @@ internal sealed class ForcedCompaction(NodeContext node, NodeDisk disk, ReclaimH
             pending = blocked;
         }
 
-        if (pending.Count == 0) _progress = _progress with { BlockedBy = null };
+        if (pending.Count == 0 || lastingBlocker is not null) _progress = _progress with { BlockedBy = lastingBlocker };
     }
 
-    private string? BlockerOfAll(Ring ring) =>
-        reclaim.Blockers.InCluster(node.Ring!) ?? (node.Ring == ring ? null : "the ring changed during the run");
+    private string? BlockerOf(Ring ring, int partition)
+    {
+        var current = node.Ring!;
+        if (current.Document.Partitions.Length != ring.Document.Partitions.Length) return RingChanged;
+        var isLeader = MaintenanceOrder.LeaderOf(current, partition).ReplicaId == node.Self;
+        return reclaim.Blockers.Of(current, partition) ?? (isLeader ? null : RingChanged);
+    }
 }

@@ -4,27 +4,30 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>Runs purge steps for partitions that this node owns, for a repair job or for the node itself. Thread-safe.</summary>
-/// <param name="node">This node.</param>
-/// <param name="disk">Its data directory and stores.</param>
+/// <param name="peers">This node's view of the cluster.</param>
+/// <param name="table">Its purge numbers and stray marks.</param>
 /// <param name="server">The local purge participant.</param>
-/// <param name="local">Handles the requests that this node sends to itself.</param>
-/// <param name="send">Sends requests to the other members.</param>
+/// <param name="ask">Sends a request to a member, including this node.</param>
+/// <param name="survey">Finds unmarked stray copies.</param>
+/// <param name="shape">The Merkle tree leaves, by which nodes refer to a partition.</param>
+/// <param name="time">The clock.</param>
+/// <param name="newId">Generates random, nonzero IDs.</param>
 #pragma warning disable CA1001 // A semaphore holds no system resources unless its wait handle is used.
-internal sealed class NodePurge(NodeContext node, NodeDisk disk, PurgeServer server, IRepairSide local, SendToReplica send)
+internal sealed class NodePurge(
+    IPeerView peers, PurgeTable table, PurgeServer server, SendToReplica ask, HoldingsSurvey survey, LeafShape shape, TimeProvider time,
+    Func<ulong> newId)
 #pragma warning restore CA1001
 {
     /// <summary>Up to this many members, each can lead purges back to back.</summary>
     private const int UnpacedMembers = 8;
 
-    /// <summary>Every purge makes every member sync files. Longer pauses limit larger clusters to about ten purges per second.</summary>
+    /// <summary>Without stray marks, every member syncs files for every purge. This allows about ten purges per second.</summary>
     private static readonly TimeSpan PausePerMember = TimeSpan.FromMilliseconds(100);
 
-    private const int OverloadRetries = 8;
-
-    private static readonly Backoff OverloadBackoff = new(25, 3200);
-
-    private readonly PurgeCandidates _candidates = new(NewId);
+    private readonly PurgeCandidates _candidates = new(newId);
     private readonly SemaphoreSlim _gate = new(1);
+
+    public NodeMeters Meters { get; init; } = NodeMeters.Unobserved;
 
     /// <summary>The work that the purges of repair jobs have left over, by partition. <see cref="PurgeScheduler"/> completes it.</summary>
     public ConcurrentDictionary<TokenRange, PurgeScope> Remainders { get; } = new();
@@ -38,15 +41,16 @@ internal sealed class NodePurge(NodeContext node, NodeDisk disk, PurgeServer ser
         await _gate.WaitAsync(cancellation).ConfigureAwait(false);
         try
         {
-            var removed = 0L;
+            var result = new PurgeResult(Removed: 0, BlockedBy: null);
             for (var next = scope; next is not null;)
             {
-                (var run, next) = await RunOnceAsync(partition, next, cancellation).ConfigureAwait(false);
-                removed += run.Removed;
-                if (run.BlockedBy.Length > 0) return new PurgeResult(removed, run.BlockedBy);
+                var (run, removal) = await RunOnceAsync(partition, next, cancellation).ConfigureAwait(false);
+                result = result with { Removed = result.Removed + run.Removed, HeldBackBy = result.HeldBackBy ?? removal?.HeldBackBy };
+                if (run.BlockedBy.Length > 0) return result with { BlockedBy = run.BlockedBy };
+                next = removal?.Remainder;
             }
 
-            return new PurgeResult(removed, BlockedBy: null);
+            return result;
         }
         finally
         {
@@ -60,27 +64,41 @@ internal sealed class NodePurge(NodeContext node, NodeDisk disk, PurgeServer ser
     /// <param name="cancellation">Cancels the step.</param>
     public async Task<PurgeReport> TakeStepAsync(int partition, PurgeRun run, CancellationToken cancellation)
     {
-        var ring = node.Ring;
+        var ring = peers.Ring;
         var report = await TakeStepAsync(ring, partition, run, PurgeScope.All, cancellation).ConfigureAwait(false);
         if (report.Remainder is { } remainder) Remainders[ring!.RangeOf(partition)] = remainder;
         return report;
     }
 
-    private async Task<(PurgeRun Run, PurgeScope? Remainder)> RunOnceAsync(int partition, PurgeScope scope, CancellationToken cancellation)
+    /// <summary>
+    /// After an upgrade or the departure of a member, collects the reports that this node's partitions lack. Doing so before a purge needs
+    /// them keeps a later outage from blocking it.
+    /// </summary>
+    public Task CompleteSurveyAsync(Ring ring, CancellationToken cancellation)
     {
-        PurgeScope? remainder = null;
+        var owned = Enumerable.Range(0, ring.Document.Partitions.Length).Where(partition => IsOwner(ring, partition));
+        survey.Retain(owned.Select(ring.RangeOf).ToHashSet(), ring.MarkTerm);
+        var pending = MaintenanceOrder.PartitionsLedBy(ring, peers.Self)
+            .Where(led => table.MarksOf(ring.RangeOf(led)).SurveyedTerm < ring.MarkTerm);
+        return survey.CompleteTermAsync(pending.Select(partition => PurgeTopology.Of(ring, partition, shape)), cancellation);
+    }
+
+    /// <summary>Returns the purge, and the report of its removal step if that step has succeeded.</summary>
+    private async Task<(PurgeRun Run, PurgeReport? Removal)> RunOnceAsync(int partition, PurgeScope scope, CancellationToken cancellation)
+    {
+        PurgeReport? removal = null;
         var hasRaised = false;
-        var run = await PurgeRun.ToEndAsync(StepAsync, NewId, node.Time).ConfigureAwait(false);
+        var run = await PurgeRun.ToEndAsync(StepAsync, newId, time).ConfigureAwait(false);
         _candidates.End(run.Id);
-        if (hasRaised && node.Ring?.Members.Count() is > UnpacedMembers and var members)
-            await Task.Delay(PausePerMember * (members - UnpacedMembers), node.Time, cancellation).ConfigureAwait(false);
-        return (run, remainder);
+        if (hasRaised && peers.Ring is { MarkTerm: 0 } ring && ring.Members.Count() is > UnpacedMembers and var members)
+            await Task.Delay(PausePerMember * (members - UnpacedMembers), time, cancellation).ConfigureAwait(false);
+        return (run, removal);
 
         async Task<PurgeReport> StepAsync(PurgeRun current)
         {
-            var report = await TakeStepAsync(node.Ring, partition, current, scope, cancellation).ConfigureAwait(false);
+            var report = await TakeStepAsync(peers.Ring, partition, current, scope, cancellation).ConfigureAwait(false);
             hasRaised |= current.Phase == PurgePhase.Raise;
-            remainder ??= report.Remainder;
+            if (current.Phase == PurgePhase.Remove && report.Outcome == PurgeOutcome.Done) removal = report;
             return report;
         }
     }
@@ -99,20 +117,22 @@ internal sealed class NodePurge(NodeContext node, NodeDisk disk, PurgeServer ser
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {
-            return new PurgeReport(PurgeOutcome.Failed, $"{node.Settings.Name} cannot read partition {partition} ({e.Message})");
+            return new PurgeReport(PurgeOutcome.Failed, $"{ring.NameOf(peers.Self)} cannot read partition {partition} ({e.Message})");
         }
     }
 
     private async Task<PurgeReport> SurveyAsync(Ring ring, int partition, PurgeScope scope, CancellationToken cancellation)
     {
+        // Purges would not follow the marks that a survey leaves on another member.
+        if (ring.MarkTerm > 0 && !IsOwner(ring, partition)) return new PurgeReport(PurgeOutcome.Nothing);
         var range = ring.RangeOf(partition);
         // An interrupted purge must be closed even if nothing is left here: until then, repair does not copy the remaining tombstones.
         // If it pruned on only some replicas, they differ until the next purge.
-        var isNeeded = scope != PurgeScope.All || disk.Directory.Purges.Of(range) is { IsOpen: true } or { Pruned: not null }
+        var isNeeded = !scope.IsAll || table.Of(range) is { IsOpen: true } or { Pruned: not null }
             || await server.HasCandidatesAsync(range, cancellation).ConfigureAwait(false);
         return new PurgeReport(isNeeded ? PurgeOutcome.Done : PurgeOutcome.Nothing)
         {
-            Number = disk.Directory.Purges.Of(range).Number,
+            Number = table.Of(range).Number,
             RingDigest = ring.PurgeDigestOf(partition),
         };
     }
@@ -126,42 +146,24 @@ internal sealed class NodePurge(NodeContext node, NodeDisk disk, PurgeServer ser
             return Task.FromResult(new PurgeReport(PurgeOutcome.Overtaken, "members or owners have changed"));
         }
 
-        var round = new PurgeRound(
-            NodeExchange.RangeOf(node, ring, partition),
-            run,
-            ring.Document.Epoch,
-            ring.WriteOwnerIdsOf(partition),
-            [.. ring.Members.Select(member => member.ReplicaId)],
-            _candidates,
-            AskAsync,
-            ring.NameOf)
-        {
-            Scope = scope,
-        };
+        var topology = PurgeTopology.Of(ring, partition, shape);
+        var round = new PurgeRound(topology, run, _candidates, ask, RefreshAsync) { Scope = scope };
         return round.TakeStepAsync(server, cancellation);
+
+        Task<SurveyCoverage> RefreshAsync(long? neededAfter, CancellationToken token) =>
+            survey.RefreshAsync(topology, neededAfter, scope.MinimumReportAgeMilliseconds, LedTopologies, token);
+
+        IEnumerable<PurgeTopology> LedTopologies() =>
+            MaintenanceOrder.PartitionsLedBy(ring, peers.Self).Select(led => PurgeTopology.Of(ring, led, shape));
     }
 
-    /// <summary>Sends a request, and retries while the member is busy with other purges. All purge requests are idempotent.</summary>
-    private async Task<ReplicaReply> AskAsync(ReplicaId member, ReplicaRequest request, CancellationToken cancellation)
-    {
-        for (var retries = 0; ; retries++)
-        {
-            var reply = await (member == node.Self
-                ? local.AskAsync((RepairRequest)request, cancellation)
-                : send(member, request, cancellation)).ConfigureAwait(false);
-            if (reply is not ReplicaRefusal { Reason: RefusalReason.Overloaded } || retries == OverloadRetries) return reply;
-            var pause = TimeSpan.FromMilliseconds(OverloadBackoff.Milliseconds(retries));
-            await Task.Delay(pause, node.Time, cancellation).ConfigureAwait(false);
-        }
-    }
-
-    private static ulong NewId() => (ulong)Random.Shared.NextInt64(1, long.MaxValue);
+    private bool IsOwner(Ring ring, int partition) => ring.WriteOwnerIdsOf(partition).Contains(peers.Self);
 
     private void Count(PurgeRun run, PurgeReport report)
     {
         if (run.Phase == PurgePhase.Survey) return;
-        node.Meters.Purged.Add(report.Removed);
-        if (run.Phase == PurgePhase.Raise && report.Outcome == PurgeOutcome.Blocked) node.Meters.PurgesBlocked.Add(1);
-        if (run.Phase == PurgePhase.Remove && report.Outcome == PurgeOutcome.Done) node.Meters.PurgesCompleted.Add(1);
+        Meters.Purged.Add(report.Removed);
+        if (run.Phase == PurgePhase.Raise && report.Outcome == PurgeOutcome.Blocked) Meters.PurgesBlocked.Add(1);
+        if (run.Phase == PurgePhase.Remove && report.Outcome == PurgeOutcome.Done) Meters.PurgesCompleted.Add(1);
     }
 }

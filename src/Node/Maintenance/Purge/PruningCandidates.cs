@@ -7,7 +7,8 @@ namespace AkkaKv.Node;
 /// <param name="Token">The key's token.</param>
 /// <param name="Hash">The record's hash.</param>
 /// <param name="Entries">The vector entries that can be removed; empty if only retry marks can.</param>
-internal sealed record PrunableRecord(ulong Token, ulong Hash, ImmutableArray<VectorEntry> Entries);
+/// <param name="Reports">What removing its retry marks and horizons needs.</param>
+internal sealed record PrunableRecord(ulong Token, ulong Hash, ImmutableArray<VectorEntry> Entries, ReportsNeeded? Reports);
 
 /// <summary>The records that one purge may prune. They are collected before any member raises the purge number. Not thread-safe.</summary>
 /// <remarks>
@@ -34,6 +35,9 @@ internal sealed class PruningCandidates
     /// <summary>The token at which the next purge continues; null if the partition was read to its end.</summary>
     public ulong? Next { get; set; }
 
+    /// <summary>The replicas whose entries may be pruned.</summary>
+    public IEnumerable<ReplicaId> Writers => _entries.Select(pair => pair.Entry.Actor.Replica).Distinct();
+
     public bool IsFull => _vectors >= VectorsLimit || _tokens.Count >= PurgeCandidates.RecordsLimit;
 
     /// <summary>Adds a page of records.</summary>
@@ -47,8 +51,13 @@ internal sealed class PruningCandidates
     }
 
     /// <summary>What to prune from a record that all replicas hold with the same hash after the number was raised.</summary>
-    public PrunedKey ToPrune(PrunableRecord record) => new(
-        record.Token,
-        record.Hash,
-        [.. record.Entries.Where(entry => _entries.Contains((record.Token, entry))).Select(entry => entry.Actor)]);
+    public PrunedKey ToPrune(PrunableRecord record, PurgeParticipants participants)
+    {
+        var actors = record.Entries
+            .Where(entry => _entries.Contains((record.Token, entry)) && participants.HasClearedWriter(entry.Actor.Replica))
+            .Select(entry => entry.Actor);
+
+        // An owner keeps the retry marks and horizons of a record whose hash differs.
+        return new PrunedKey(record.Token, participants.HasReports(record.Reports) ? record.Hash : 0, [.. actors]);
+    }
 }

@@ -1,5 +1,22 @@
 namespace AkkaKv.Node;
 
+/// <summary>What one purge may remove and prune.</summary>
+/// <param name="Records">
+/// The token and hash of each deleted record that all replicas listed with the same hash, and what else its removal needs, if anything.
+/// </param>
+/// <param name="ListedUntil">The token at which the listing stopped; null if it reached the end of the partition.</param>
+/// <param name="Pruning">The records to prune.</param>
+/// <param name="Coverage">When the other members last reported their holdings.</param>
+internal sealed record PurgePlan(
+    Dictionary<(ulong Token, ulong Hash), PurgeNeeds?> Records, ulong? ListedUntil, PruningCandidates Pruning, SurveyCoverage Coverage)
+{
+    /// <summary>The ID by which members identify the purge.</summary>
+    public ulong Ticket { get; init; }
+
+    /// <summary>Null until the members have responded to the raise step.</summary>
+    public PurgeParticipants? Participants { get; init; }
+}
+
 /// <summary>
 /// Remembers the candidates of each purge that this node runs: the deleted records that all replicas listed with the same hash before any
 /// member raised the purge number. The purge may remove only these.
@@ -17,36 +34,41 @@ namespace AkkaKv.Node;
 /// <param name="newId">Generates the random, nonzero IDs by which members identify a purge.</param>
 internal sealed class PurgeCandidates(Func<ulong> newId)
 {
-    /// <summary>The maximum number of records per purge. Each takes 16 bytes plus hash set overhead.</summary>
+    /// <summary>The maximum number of records per purge. Each takes up to about 100 bytes.</summary>
     public const int RecordsLimit = 250_000;
 
     private const int RunsLimit = 16;
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<ulong, Run> _runs = [];
+    private readonly Dictionary<ulong, PurgePlan> _plans = [];
     private readonly Queue<ulong> _order = new();
 
-    private sealed record Run(ulong Ticket, HashSet<(ulong Token, ulong Hash)> Alike, ulong? Until, PruningCandidates Pruning);
-
-    /// <summary>The ID by which members identify a purge; null if this process did not start it.</summary>
+    /// <summary>The plan of a purge; null if this process did not start it.</summary>
     /// <param name="run">The purge's <see cref="PurgeRun.Id"/>.</param>
-    public ulong? TicketOf(ulong run)
+    public PurgePlan? Of(ulong run)
     {
-        lock (_gate) return _runs.TryGetValue(run, out var begun) ? begun.Ticket : null;
+        lock (_gate) return _plans.GetValueOrDefault(run);
     }
 
-    /// <summary>Starts a purge. Call this before asking any member to raise the purge number.</summary>
+    /// <summary>Starts a purge, and gives its plan a ticket. Call this before asking any member to raise the purge number.</summary>
     /// <param name="run">The purge's <see cref="PurgeRun.Id"/>.</param>
-    /// <param name="alike">The token and hash of each deleted record that all replicas listed with the same hash.</param>
-    /// <param name="until">The token at which the listing stopped; null if it reached the end of the partition.</param>
-    /// <param name="pruning">The records to prune. The caller must not change them afterward.</param>
-    public void Begin(ulong run, HashSet<(ulong Token, ulong Hash)> alike, ulong? until, PruningCandidates pruning)
+    /// <param name="plan">The candidates. The caller must not change them afterward.</param>
+    public void Begin(ulong run, PurgePlan plan)
     {
         lock (_gate)
         {
-            _runs[run] = new Run(newId(), alike, until, pruning);
+            _plans[run] = plan with { Ticket = newId() };
             _order.Enqueue(run);
-            if (_order.Count > RunsLimit) _runs.Remove(_order.Dequeue());
+            if (_order.Count > RunsLimit) _plans.Remove(_order.Dequeue());
+        }
+    }
+
+    /// <summary>Records the result of a purge's raise step.</summary>
+    public void Raised(ulong run, PurgeParticipants participants)
+    {
+        lock (_gate)
+        {
+            if (_plans.TryGetValue(run, out var plan)) _plans[run] = plan with { Participants = participants };
         }
     }
 
@@ -54,27 +76,6 @@ internal sealed class PurgeCandidates(Func<ulong> newId)
     /// <param name="run">The purge's <see cref="PurgeRun.Id"/>.</param>
     public void End(ulong run)
     {
-        lock (_gate) _runs.Remove(run);
-    }
-
-    /// <summary>The records that a purge may remove; empty if this process did not start it.</summary>
-    /// <param name="run">The purge's <see cref="PurgeRun.Id"/>.</param>
-    public IReadOnlySet<(ulong Token, ulong Hash)> AlikeIn(ulong run)
-    {
-        lock (_gate) return _runs.TryGetValue(run, out var begun) ? begun.Alike : [];
-    }
-
-    /// <summary>The records that a purge may prune; none if this process did not start it.</summary>
-    /// <param name="run">The purge's <see cref="PurgeRun.Id"/>.</param>
-    public PruningCandidates PruningIn(ulong run)
-    {
-        lock (_gate) return _runs.TryGetValue(run, out var begun) ? begun.Pruning : new PruningCandidates();
-    }
-
-    /// <summary>The token at which a purge's listing reached <see cref="RecordsLimit"/>; null if it covered the whole partition.</summary>
-    /// <param name="run">The purge's <see cref="PurgeRun.Id"/>.</param>
-    public ulong? ListedUntil(ulong run)
-    {
-        lock (_gate) return _runs.TryGetValue(run, out var begun) ? begun.Until : null;
+        lock (_gate) _plans.Remove(run);
     }
 }

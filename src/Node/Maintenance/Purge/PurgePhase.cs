@@ -7,14 +7,14 @@ internal enum PurgePhase
     Survey = 0,
 
     /// <summary>
-    /// All members raise the partition's purge number, and report stray copies: records that they hold without being a replica.
+    /// The participants raise the partition's purge number, and report stray copies: records that they hold without being a replica.
     /// </summary>
     Raise = 1,
 
     /// <summary>The replicas remove the deleted records that all of them listed with the same hash.</summary>
     Remove = 2,
 
-    /// <summary>All members are told that the purge has ended.</summary>
+    /// <summary>The participants are told that the purge has ended.</summary>
     Close = 3,
 
     /// <summary>The purge has ended.</summary>

@@ -38,30 +38,33 @@ internal sealed record PurgeReport(PurgeOutcome Outcome, string Detail = "")
 
     /// <summary>After the removal step, the work that needs another purge; null if there is none. Not sent to repair jobs.</summary>
     public PurgeScope? Remainder { get; init; }
+
+    /// <summary>After the removal step, why some records had to stay; null if none did. Not sent to repair jobs.</summary>
+    public string? HeldBackBy { get; init; }
 }
 
+/// <summary>Calls <see cref="HoldingsSurvey.RefreshAsync"/> for the partition of a purge.</summary>
+internal delegate Task<SurveyCoverage> RefreshSurvey(long? neededAfter, CancellationToken cancellation);
+
 /// <summary>
-/// Runs the steps of one partition's purge (see docs/design/purge.md). First the replicas list their deleted records, and all members raise
-/// the purge number. Then each replica removes the records that all replicas listed with the same hash and that have not changed since.
-/// Finally all members are told that the purge has ended. This class does no I/O and reads no clock itself.
+/// Runs the steps of one partition's purge (see docs/design/purge.md). First the replicas list their deleted records, and all members that
+/// may hold its records raise the purge number (<see cref="PurgeParticipants"/>). Then each replica removes the records that all replicas
+/// listed with the same hash and that have not changed since. Finally the participants are told that the purge has ended. This class does
+/// no I/O and reads no clock itself.
 /// </summary>
 /// <remarks>
 /// <para>Each step is idempotent, so an interrupted step can be retried. A record is removed if every replica either lists it with the same
 /// hash or has no record under its token. A replica without the record may have removed it before the interruption, and will not accept an
-/// older copy, because all members have raised the number.</para>
+/// older copy, because it has raised the number.</para>
 /// <para>Besides <see cref="PurgeCandidates"/>, only one page of each replica's list is in memory at a time.</para>
 /// </remarks>
-/// <param name="range">The partition.</param>
+/// <param name="topology">The partition in the ring that the purge runs under.</param>
 /// <param name="run">The purge's state, including its next step.</param>
-/// <param name="ringEpoch">The epoch of the ring that the purge runs under.</param>
-/// <param name="owners">The partition's replicas.</param>
-/// <param name="members">All members, including those that are not replicas.</param>
 /// <param name="candidates">The records that this node's purges may remove or prune.</param>
 /// <param name="ask">Sends a request to a member, including this node.</param>
-/// <param name="nameOf">The name of a member.</param>
+/// <param name="survey">Obtains the reports that the candidates need.</param>
 internal sealed class PurgeRound(
-    RepairRange range, PurgeRun run, long ringEpoch, ImmutableArray<ReplicaId> owners, ImmutableArray<ReplicaId> members,
-    PurgeCandidates candidates, SendToReplica ask, Func<ReplicaId, string> nameOf)
+    PurgeTopology topology, PurgeRun run, PurgeCandidates candidates, SendToReplica ask, RefreshSurvey survey)
 {
     /// <summary>The replicas of a busy key often differ for a moment, so a record that differs is read and compared again.</summary>
     private const int ComparisonsLimit = 3;
@@ -71,7 +74,11 @@ internal sealed class PurgeRound(
     /// <summary>The work to do. Every step of a purge must use the same scope.</summary>
     public PurgeScope Scope { get; init; } = PurgeScope.All;
 
-    private PurgeTicket Ticket => new(run.Number, candidates.TicketOf(run.Id) ?? run.Id, ringEpoch, run.RingDigest);
+    private RepairRange Range => topology.Range;
+
+    private ImmutableArray<ReplicaId> Owners => topology.Owners;
+
+    private PurgeTicket Ticket => new(run.Number, candidates.Of(run.Id)?.Ticket ?? run.Id, topology.RingEpoch, run.RingDigest);
 
     /// <summary>Runs the next step. This excludes the survey, which involves only this node.</summary>
     /// <param name="own">This node's purge server.</param>
@@ -89,22 +96,25 @@ internal sealed class PurgeRound(
     }
 
     /// <summary>
-    /// Finds the records that may be removed or pruned. Then all members raise the number and report whether they hold stray copies.
+    /// Finds the records that may be removed or pruned. Then the owners raise the number, followed by the members that may hold copies.
     /// </summary>
     private async Task<PurgeReport> RaiseAsync(PurgeServer own, CancellationToken cancellation)
     {
-        if (candidates.TicketOf(run.Id) is null && await FindCandidatesAsync(own, cancellation).ConfigureAwait(false) is { } failure)
+        if (candidates.Of(run.Id) is null && await FindCandidatesAsync(own, cancellation).ConfigureAwait(false) is { } failure)
             return failure;
-        var replies = await BroadcastAsync(members, new PurgeRaise(range, Ticket), cancellation).ConfigureAwait(false);
-        if (OvertakenBy(replies) is { } overtaken) return overtaken;
-        foreach (var (member, reply) in replies)
+        if (candidates.Of(run.Id) is not { } plan) return new PurgeReport(PurgeOutcome.Failed, "too many purges are running");
+
+        var writers = plan.Records.Values.SelectMany(needs => needs?.Writers ?? []).Concat(plan.Pruning.Writers).ToHashSet();
+        var participants = new PurgeParticipants(topology, writers, plan.Coverage);
+        for (var members = participants.Next(); !members.IsEmpty; members = participants.Next())
         {
-            if (reply is PurgeRaised { HoldsCopies: false }) continue;
-            var reason = reply is PurgeRaised ? $"{nameOf(member)} holds stray copies" : WhyNot(member, reply);
-            return new PurgeReport(PurgeOutcome.Blocked, reason);
+            var replies = await BroadcastAsync(members, new PurgeRaise(Range, Ticket), cancellation).ConfigureAwait(false);
+            if (OvertakenBy(replies) is { } overtaken) return overtaken;
+            foreach (var (member, reply) in replies) participants.Add(member, reply);
         }
 
-        return new PurgeReport(PurgeOutcome.Done);
+        candidates.Raised(run.Id, participants);
+        return participants.Obstacle is { } obstacle ? new PurgeReport(PurgeOutcome.Blocked, obstacle) : new PurgeReport(PurgeOutcome.Done);
     }
 
     /// <summary>Finds the deleted records that every replica lists with the same hash, before any member raises the number.</summary>
@@ -127,7 +137,13 @@ internal sealed class PurgeRound(
         var pruning = new PruningCandidates { Next = from is null ? StartAt(Scope.PruneFrom) : null };
         if (await FindPrunableAsync(own, pruning, cancellation).ConfigureAwait(false) is { } incomplete)
             return incomplete with { Outcome = PurgeOutcome.Blocked };
-        candidates.Begin(run.Id, alike, from, pruning);
+
+        var records = topology.IsLocal
+            ? await own.NeedsOfAsync(alike, topology, cancellation).ConfigureAwait(false)
+            : alike.ToDictionary(entry => entry, _ => default(PurgeNeeds));
+        var neededAfter = pruning.Tokens.Count > 0 ? long.MaxValue : records.Values.Max(needs => needs?.Reports?.After);
+        var coverage = topology.IsLocal ? await survey(neededAfter, cancellation).ConfigureAwait(false) : SurveyCoverage.None;
+        candidates.Begin(run.Id, new PurgePlan(records, from, pruning, coverage));
         return null;
     }
 
@@ -136,7 +152,7 @@ internal sealed class PurgeRound(
     {
         while (pruning is { Next: { } start, IsFull: false })
         {
-            var (keys, next) = await own.ToPruneAsync(TokenRange.Of(range), start, cancellation).ConfigureAwait(false);
+            var (keys, next) = await own.ToPruneAsync(topology.Tokens, start, cancellation).ConfigureAwait(false);
             var longVectors = keys.Where(key => !key.Actors.IsEmpty).Select(key => key.Token).Distinct();
             var (agreed, failure) = await CompareAsync(own, [.. longVectors], cancellation).ConfigureAwait(false);
             if (failure is not null) return failure;
@@ -148,11 +164,10 @@ internal sealed class PurgeRound(
     }
 
     /// <summary>Removes the records that all replicas list with the same hash, both now and before the number was raised.</summary>
-    private async Task<PurgeReport> RemoveAsync(CancellationToken cancellation)
+    private async Task<PurgeReport> RemoveAsync(HashSet<(ulong Token, ulong Hash)> alike, CancellationToken cancellation)
     {
-        // A purge reaches this phase only after all members have raised the number.
+        // A purge reaches this phase only after all participants have raised the number.
         Invariant.Assert(run.Phase == PurgePhase.Remove);
-        var alike = candidates.AlikeIn(run.Id);
         if (alike.Count == 0) return new PurgeReport(PurgeOutcome.Done);
         var removed = 0L;
         var last = alike.Max(entry => entry.Token);
@@ -160,13 +175,13 @@ internal sealed class PurgeRound(
         {
             var (pages, until, failure) = await ListAsync(Ticket, start, cancellation).ConfigureAwait(false);
             if (failure is not null) return failure with { Removed = removed };
-            var (common, refusal) = await CommonAsync(pages, until, cancellation).ConfigureAwait(false);
+            var (common, refusal) = await CommonAsync(alike, pages, until, cancellation).ConfigureAwait(false);
             if (refusal is not null) return refusal with { Removed = removed };
             foreach (var chunk in common.Chunk(PurgeRemove.MaximumRecords))
             {
                 var command = new PurgeRemove(
-                    range, Ticket, [.. chunk.Select(entry => entry.Token)], [.. chunk.Select(entry => entry.Hash)]);
-                var replies = await BroadcastAsync(owners, command, cancellation).ConfigureAwait(false);
+                    Range, Ticket, [.. chunk.Select(entry => entry.Token)], [.. chunk.Select(entry => entry.Hash)]);
+                var replies = await BroadcastAsync(Owners, command, cancellation).ConfigureAwait(false);
                 if (FailureOf<PurgeRemoved>(replies) is { } failed) return failed with { Removed = removed };
                 removed += replies.Max(reply => ((PurgeRemoved)reply.Reply).Count);
             }
@@ -178,20 +193,18 @@ internal sealed class PurgeRound(
     }
 
     /// <summary>Prunes the candidates that all replicas hold with the same hash.</summary>
-    /// <param name="own">Reads this node's records.</param>
-    /// <param name="cancellation">Cancels the step.</param>
-    private async Task<PurgeReport> PruneAsync(PurgeServer own, CancellationToken cancellation)
+    private async Task<PurgeReport> PruneAsync(
+        PurgeServer own, PruningCandidates pruning, PurgeParticipants participants, CancellationToken cancellation)
     {
         Invariant.Assert(run.Phase == PurgePhase.Remove);
-        var pruning = candidates.PruningIn(run.Id);
         var hasPrunedVectors = false;
         foreach (var tokens in pruning.Tokens.Chunk(PurgeServer.PrunedKeysPerPage))
         {
             var (agreed, failure) = await CompareAsync(own, [.. tokens], cancellation).ConfigureAwait(false);
             if (failure is not null) return failure;
             if (agreed.Count == 0) continue;
-            var command = new PurgePrune(range, Ticket, [.. agreed.Select(pruning.ToPrune)]);
-            var replies = await BroadcastAsync(owners, command, cancellation).ConfigureAwait(false);
+            var command = new PurgePrune(Range, Ticket, [.. agreed.Select(record => pruning.ToPrune(record, participants))]);
+            var replies = await BroadcastAsync(Owners, command, cancellation).ConfigureAwait(false);
             if (FailureOf<PurgeRemoved>(replies) is { } failed) return failed;
             hasPrunedVectors |= command.Keys.Any(key => !key.Actors.IsEmpty);
         }
@@ -211,8 +224,8 @@ internal sealed class PurgeRound(
         {
             var records = own.PrunableAt(tokens);
             if (records.Count == 0) break;
-            var offer = new EntryOffer(range, [.. records.Select(record => record.Token)], [.. records.Select(record => record.Hash)]);
-            var replies = await BroadcastAsync(owners, offer, cancellation).ConfigureAwait(false);
+            var offer = new EntryOffer(Range, [.. records.Select(record => record.Token)], [.. records.Select(record => record.Hash)]);
+            var replies = await BroadcastAsync(Owners, offer, cancellation).ConfigureAwait(false);
             if (FailureOf<EntriesWanted>(replies) is { } failure) return ([], failure);
             var differing = replies.SelectMany(reply => ((EntriesWanted)reply.Reply).Tokens).ToHashSet();
             agreed.AddRange(records.Where(record => !differing.Contains(record.Token)));
@@ -226,18 +239,35 @@ internal sealed class PurgeRound(
     private async Task<PurgeReport> RemoveAndPruneAsync(PurgeServer own, CancellationToken cancellation)
     {
         // Another process started this purge, and only it knew the candidates. Just close the purge; the next one removes them.
-        if (candidates.TicketOf(run.Id) is null) return new PurgeReport(PurgeOutcome.Done);
-        var removal = await RemoveAsync(cancellation).ConfigureAwait(false);
+        if (candidates.Of(run.Id) is not { Participants: { } participants } plan) return new PurgeReport(PurgeOutcome.Done);
+        Invariant.Assert(participants.Obstacle is null);
+
+        HashSet<(ulong Token, ulong Hash)> removable = [];
+        string? heldBackBy = null;
+        foreach (var (entry, needs) in plan.Records)
+        {
+            var obstacle = needs is null ? null : participants.ObstacleTo(needs);
+            if (obstacle is null) removable.Add(entry);
+            heldBackBy ??= obstacle;
+        }
+
+        var removal = await RemoveAsync(removable, cancellation).ConfigureAwait(false);
         if (removal.Outcome != PurgeOutcome.Done) return removal;
-        if (candidates.ListedUntil(run.Id) is { } until) return removal with { Remainder = Scope with { RemoveFrom = until } };
-        var pruning = await PruneAsync(own, cancellation).ConfigureAwait(false);
-        return pruning with { Removed = removal.Removed };
+        if (plan.ListedUntil is { } until) return removal with { Remainder = Scope with { RemoveFrom = until }, HeldBackBy = heldBackBy };
+        var pruning = await PruneAsync(own, plan.Pruning, participants, cancellation).ConfigureAwait(false);
+        return pruning with { Removed = removal.Removed, HeldBackBy = heldBackBy };
     }
 
     private async Task<PurgeReport> CloseAsync(CancellationToken cancellation)
     {
-        var replies = await BroadcastAsync(members, new PurgeClose(range, Ticket), cancellation).ConfigureAwait(false);
-        var report = OvertakenBy(replies) ?? FailureOf<ReplicaStored>(replies) ?? new PurgeReport(PurgeOutcome.Done);
+        var participants = candidates.Of(run.Id)?.Participants;
+        var close = new PurgeClose(Range, Ticket) { Cleared = participants?.Cleared ?? [], SurveyedTerm = participants?.SurveyedTerm ?? 0 };
+        var others = topology.Term == 0 ? topology.Others : participants?.RaisedOthers ?? [];
+        var replies = await BroadcastAsync(Owners.AddRange(others), close, cancellation).ConfigureAwait(false);
+
+        // Another member that misses the end of a local purge merely keeps its marks.
+        if (topology.Term > 0) replies.RemoveAll(reply => others.Contains(reply.Member));
+        var report = FailureOf<ReplicaStored>(replies) ?? new PurgeReport(PurgeOutcome.Done);
         if (report.Outcome != PurgeOutcome.Failed) candidates.End(run.Id);
         return report;
     }
@@ -248,8 +278,8 @@ internal sealed class PurgeRound(
     private async Task<(List<(ReplicaId Member, LeafEntries Entries)> Pages, ulong? Until, PurgeReport? Failure)> ListAsync(
         PurgeTicket ticket, ulong from, CancellationToken cancellation)
     {
-        var request = new PurgeList(range, ticket, from, CandidatesPerPage);
-        var replies = await BroadcastAsync(owners, request, cancellation).ConfigureAwait(false);
+        var request = new PurgeList(Range, ticket, from, CandidatesPerPage);
+        var replies = await BroadcastAsync(Owners, request, cancellation).ConfigureAwait(false);
         if (FailureOf<LeafEntries>(replies) is { } failure) return ([], null, failure);
         var pages = replies.Select(reply => (reply.Member, Entries: (LeafEntries)reply.Reply)).ToList();
         if (pages.All(page => page.Entries.IsEnd)) return (pages, null, null);
@@ -259,16 +289,16 @@ internal sealed class PurgeRound(
             : ([], null, new PurgeReport(PurgeOutcome.Failed, "listing the purge candidates made no progress"));
     }
 
-    private ulong? StartAt(ulong? token) => token is { } first ? Math.Max(first, TokenRange.Of(range).First.Value) : null;
+    private ulong? StartAt(ulong? token) => token is { } first ? Math.Max(first, topology.Tokens.First.Value) : null;
 
     private static IEnumerable<(ulong Token, ulong Hash)> EntriesOf((ReplicaId Member, LeafEntries Entries) page, ulong? until) =>
         page.Entries.Tokens.Zip(page.Entries.Hashes).Where(entry => until is null || entry.First < until);
 
     /// <summary>The candidates that every replica either lists with the same hash or does not have.</summary>
     private async Task<(IReadOnlyList<(ulong Token, ulong Hash)> Common, PurgeReport? Failure)> CommonAsync(
-        List<(ReplicaId Member, LeafEntries Entries)> pages, ulong? until, CancellationToken cancellation)
+        HashSet<(ulong Token, ulong Hash)> alike, List<(ReplicaId Member, LeafEntries Entries)> pages, ulong? until,
+        CancellationToken cancellation)
     {
-        var alike = candidates.AlikeIn(run.Id);
         var lists = pages.Select(page => EntriesOf(page, until).Where(alike.Contains).ToHashSet()).ToList();
         var common = lists.SelectMany(list => list).Distinct().Order().ToList();
         for (var index = 0; index < pages.Count; index++)
@@ -276,11 +306,11 @@ internal sealed class PurgeRound(
             var missing = common.Where(entry => !lists[index].Contains(entry)).Select(entry => entry.Token).Distinct().ToList();
             foreach (var tokens in missing.Chunk(RecordQuery.MaximumTokens))
             {
-                var query = new RecordQuery(range, [.. tokens], default, RecordQuery.MaximumLimitBytes) { PurgeNumber = run.Number };
+                var query = new RecordQuery(Range, [.. tokens], default, RecordQuery.MaximumLimitBytes) { PurgeNumber = run.Number };
                 var reply = await ask(pages[index].Member, query, cancellation).ConfigureAwait(false);
                 if (reply is not ReplicaRows rows)
                 {
-                    var reason = $"{nameOf(pages[index].Member)} did not list its records ({Why(reply)})";
+                    var reason = $"{topology.NameOf(pages[index].Member)} did not list its records ({Why(reply)})";
                     return ([], new PurgeReport(PurgeOutcome.Failed, reason));
                 }
 
@@ -323,7 +353,7 @@ internal sealed class PurgeRound(
             : new PurgeReport(PurgeOutcome.Overtaken, refusals[0].Detail) { Number = refusals.Max(refusal => refusal.PurgeNumber) };
     }
 
-    private string WhyNot(ReplicaId member, ReplicaReply reply) => $"{nameOf(member)} is unavailable ({Why(reply)})";
+    private string WhyNot(ReplicaId member, ReplicaReply reply) => $"{topology.NameOf(member)} is unavailable ({Why(reply)})";
 
     private static string Why(ReplicaReply reply) =>
         reply is ReplicaRefusal refusal ? $"{refusal.Reason}: {refusal.Detail}" : reply.GetType().Name;

@@ -5,15 +5,19 @@ namespace AkkaKv.Node;
 /// <summary>The outcome of purging a partition.</summary>
 /// <param name="Removed">The number of removed records.</param>
 /// <param name="BlockedBy">Why the purge did not finish, as a clause; null if it did.</param>
-internal readonly record struct PurgeResult(long Removed, string? BlockedBy);
+internal readonly record struct PurgeResult(long Removed, string? BlockedBy)
+{
+    /// <summary>Why a purge that finished had to keep some records, as a clause; null if it kept none.</summary>
+    public string? HeldBackBy { get; init; }
+}
 
 /// <summary>
 /// Decides when a node purges each of the partitions that it leads, from the stores' estimates of tombstones and expired records. The
 /// caller supplies the time. Not thread-safe.
 /// </summary>
 /// <remarks>
-/// <para>A purge scans the partition, so it must free a fair share of it (<see cref="IsWorthPurging"/>). It also has a fixed cost: every
-/// member syncs files, and the owners close a dot epoch. The fewer records there are, the longer a partition therefore waits.</para>
+/// <para>A purge scans the partition, so it must free a fair share of it (<see cref="IsWorthPurging"/>). It also has a fixed cost: the
+/// participants sync files, and the owners close a dot epoch. The fewer records there are, the longer a partition therefore waits.</para>
 /// <para>An estimate can stay high after a purge, because compaction has not yet removed the purged rows, or because the records cannot be
 /// purged yet. Purges that remove little are then repeated with exponential backoff, until the estimate changes.</para>
 /// </remarks>
@@ -38,8 +42,8 @@ internal sealed class PurgeSchedule(long intervalMilliseconds, long startedAt)
 
     private readonly Dictionary<TokenRange, Attempt> _attempts = [];
 
-    /// <summary>Why the latest purge of a partition that still needs one did not finish; null if there is no such partition.</summary>
-    public string? BlockedBy => _attempts.Values.Where(attempt => attempt.BlockedBy is not null).MaxBy(attempt => attempt.At)?.BlockedBy;
+    /// <summary>Why the latest purge of a partition that still needs one left records; null if there is no such partition.</summary>
+    public string? BlockedBy => _attempts.Values.Where(attempt => attempt.Obstacle is not null).MaxBy(attempt => attempt.At)?.Obstacle;
 
     /// <summary>True if tombstones and expired records make up a third of the records, or their tombstones a tenth of the bytes.</summary>
     public static bool IsWorthPurging(SpaceEstimate estimate) =>
@@ -56,7 +60,7 @@ internal sealed class PurgeSchedule(long intervalMilliseconds, long startedAt)
         var last = _attempts.GetValueOrDefault(partition);
         if (!IsWorthPurging(estimate))
         {
-            if (last is not null) _attempts[partition] = last with { Setbacks = 0, BlockedBy = null };
+            if (last is not null) _attempts[partition] = last with { Setbacks = 0, BlockedBy = null, Obstacle = null };
             return false;
         }
 
@@ -76,7 +80,7 @@ internal sealed class PurgeSchedule(long intervalMilliseconds, long startedAt)
         var records = RecordsOf(estimate);
         var isSetback = result.BlockedBy is not null || 4 * result.Removed < records;
         var setbacks = isSetback ? SetbacksOf(_attempts.GetValueOrDefault(partition), records) + 1 : 0;
-        _attempts[partition] = new Attempt(now, records, setbacks, result.BlockedBy);
+        _attempts[partition] = new Attempt(now, records, setbacks, result.BlockedBy, result.BlockedBy ?? result.HeldBackBy);
     }
 
     /// <summary>The pause after a purge. Deletions spread evenly, so all partitions become due together.</summary>
@@ -102,5 +106,6 @@ internal sealed class PurgeSchedule(long intervalMilliseconds, long startedAt)
     /// <param name="Records">The estimated number of records to purge when it started.</param>
     /// <param name="Setbacks">The number of consecutive purges that were blocked or removed little.</param>
     /// <param name="BlockedBy">Why it did not finish; null if it did.</param>
-    private sealed record Attempt(long At, long Records, int Setbacks, string? BlockedBy);
+    /// <param name="Obstacle">Why it did not finish, or else why it held records back; null for neither.</param>
+    private sealed record Attempt(long At, long Records, int Setbacks, string? BlockedBy, string? Obstacle);
 }

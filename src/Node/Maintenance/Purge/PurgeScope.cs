@@ -13,6 +13,12 @@ internal sealed record PurgeScope(ulong? RemoveFrom, ulong? PruneFrom)
     /// <summary>Only prunes. Removing a record would close a dot epoch and so lengthen the vectors again.</summary>
     public static PurgeScope PruneOnly { get; } = new(null, 0);
 
-    /// <summary>Only raises the purge number, which lets the owners forget the entries that the previous purge pruned.</summary>
+    /// <summary>Only raises the purge number, which lets the owners forget pruned entries and clear stray marks.</summary>
     public static PurgeScope Empty { get; } = new(null, null);
+
+    /// <summary>The purge does not ask a member for its holdings again if its report is younger than this.</summary>
+    public long MinimumReportAgeMilliseconds { get; init; }
+
+    /// <summary>True if the purge covers the whole partition.</summary>
+    public bool IsAll => RemoveFrom == 0 && PruneFrom == 0;
 }

@@ -23,9 +23,20 @@ internal interface IPurgeStore
 }
 
 /// <summary>This node's role in a partition, according to its ring.</summary>
-/// <param name="Digest">A hash of the members and the partition's replicas (<see cref="Ring.PurgeDigestOf"/>).</param>
+/// <param name="Digest">A hash of the partition's placement (<see cref="Ring.PurgeDigestOf"/>).</param>
 /// <param name="IsOwner">Whether this node is a replica of the partition.</param>
-internal readonly record struct PurgeRole(ulong Digest, bool IsOwner);
+internal readonly record struct PurgeRole(ulong Digest, bool IsOwner)
+{
+    /// <summary>Returns null if the range is not a partition of the ring.</summary>
+    public static PurgeRole? Of(Ring? ring, RepairRange range, ReplicaId self)
+    {
+        if (ring is null || 1L << (int)range.LeafBits < ring.Document.Partitions.Length) return null;
+        var partition = ring.PartitionOf(TokenRange.Of(range).First);
+        return ring.RangeOf(partition) == TokenRange.Of(range)
+            ? new PurgeRole(ring.PurgeDigestOf(partition), ring.WriteOwnerIdsOf(partition).Contains(self))
+            : null;
+    }
+}
 
 /// <summary>
 /// Executes the steps of a purge on one member: raises the purge number, lists removable records, removes and prunes records, and records
@@ -34,7 +45,7 @@ internal readonly record struct PurgeRole(ulong Digest, bool IsOwner);
 /// <remarks>
 /// <para>The order of the steps makes a purge safe. A member makes the new number durable, and from then on rejects data with an older
 /// number. Before responding, it waits for every write that it accepted under an older number, so that its list and its search for stray
-/// copies include them. The replicas list their records a second time after all members have raised the number. A record that is missing
+/// copies include them. The replicas list their records a second time after all participants have raised it. A record that is missing
 /// from the second lists is in no store, and in no message that a member would still accept. The first lists, from before the number was
 /// raised, determine which records may be removed (<see cref="PurgeCandidates"/>).</para>
 /// <para>Reads from disk on the calling thread, subject to the repair rate limit.</para>
@@ -72,25 +83,23 @@ internal sealed class PurgeServer(
     /// <summary>Called with each key whose record has an intent or a before-image. Returns false if the key has become ordinary.</summary>
     public Func<ReadOnlyMemory<byte>, bool> KeepsTransactionState { get; init; } = _ => true;
 
+    /// <summary>Returns the mark term that all stores enforce (<see cref="RingFence"/>); 0 while they are adopting a ring.</summary>
+    public Func<uint> AppliedTerm { get; init; } = () => 0;
+
     /// <summary>Executes one step.</summary>
     public async Task<ReplicaReply> HandleAsync(PurgeRequest request, CancellationToken cancellation)
     {
-        if (roleOf(request.Range) is not { } role || role.Digest != request.Ticket.RingDigest)
-            return new ReplicaRefusal(
-                RefusalReason.StaleRing, $"its ring's members or replicas differ from those in ring {request.Ticket.RingEpoch}");
+        if (roleOf(request.Range) is not { } role || role.Digest != request.Ticket.RingDigest) return OtherRing(request);
         var range = TokenRange.Of(request.Range);
         var (number, id) = (request.Ticket.Number, request.Ticket.Id);
         switch (request)
         {
             case PurgeRaise:
-                if (!table.TryRaise(range, number, id)) return Overtaken(range);
-                var settled = await store.SettleAsync(cancellation).ConfigureAwait(false);
-                if (settled is not ReplicaStored) return settled;
-                var holdsCopies = !role.IsOwner && HoldsAny(range);
-                if (holdsCopies) CopiesFound(range);
-                return new PurgeRaised(holdsCopies);
-            case PurgeClose:
-                return table.Close(range, number, id) ? new ReplicaStored() : Overtaken(range);
+                return await RaiseAsync(request, role, cancellation).ConfigureAwait(false);
+            case PurgeClose close:
+                return table.Close(range, number, id, stray => stray.Without(close.Cleared, number).SurveyedIn(close.SurveyedTerm))
+                    ? new ReplicaStored()
+                    : Overtaken(range);
             case PurgeList or PurgeRemove or PurgePrune when !role.IsOwner:
                 return new ReplicaRefusal(RefusalReason.StaleRing, "it is not a replica of the partition");
             case PurgeList { Ticket.Id: PurgeList.BeforeRaising } list:
@@ -108,6 +117,41 @@ internal sealed class PurgeServer(
             default:
                 return new ReplicaRefusal(RefusalReason.NotComparable, $"{request.GetType().Name} is not a supported purge request");
         }
+    }
+
+    /// <summary>Tells an owner in which of its partitions this node has records or stray marks.</summary>
+    public async Task<ReplicaReply> ReportAsync(HoldingsQuery query, CancellationToken cancellation)
+    {
+        if (AppliedTerm() < query.Term) return new ReplicaRefusal(RefusalReason.StaleRing, "it has not applied the current ring yet");
+        var settled = await store.SettleAsync(cancellation).ConfigureAwait(false);
+        if (settled is not ReplicaStored) return settled;
+
+        var held = ImmutableArray.CreateBuilder<uint>();
+        foreach (var (index, range) in query.Partitions.Select(TokenRange.Of).Index())
+        {
+            // Read the marks last: a record that has been passed on and removed in the meantime has left one.
+            if (HoldsAny(range) || !table.MarksOf(range).Holders.IsEmpty) held.Add((uint)index);
+        }
+
+        return new HoldingsReport(held.ToImmutable());
+    }
+
+    /// <summary>Reads the candidates of a purge to find what their removal needs. Omits those that have changed.</summary>
+    public async Task<Dictionary<(ulong Token, ulong Hash), PurgeNeeds?>> NeedsOfAsync(
+        HashSet<(ulong Token, ulong Hash)> candidates, PurgeTopology topology, CancellationToken cancellation)
+    {
+        Dictionary<(ulong Token, ulong Hash), PurgeNeeds?> needs = [];
+        ImmutableArray<ulong> tokens = [.. candidates.Select(candidate => candidate.Token).Distinct().Order()];
+        foreach (var (index, row) in TokenLookup.RecordsAt(rows, tokens))
+        {
+            await disk.SpendAsync(row.Key.Length + row.Value.Length, cancellation).ConfigureAwait(false);
+            var record = RecordCodec.Decode(row.Value);
+            var key = RowKey.KeyOf(row.Key);
+            var candidate = (tokens[index], RegisterCodec.PurgeHashOf(row.Value, record, key.Span));
+            if (candidates.Contains(candidate)) needs[candidate] = PurgeNeeds.Of(record, key, topology);
+        }
+
+        return needs;
     }
 
     /// <summary>
@@ -153,6 +197,26 @@ internal sealed class PurgeServer(
             .OfType<PrunableRecord>(),
     ];
 
+    private async Task<ReplicaReply> RaiseAsync(PurgeRequest raise, PurgeRole role, CancellationToken cancellation)
+    {
+        // A member that has adopted this number may have handed off its copies under it, and a duplicate could still be in flight.
+        var range = TokenRange.Of(raise.Range);
+        if (!table.TryRaise(range, raise.Ticket.Number, raise.Ticket.Id, acceptsAdopted: role.IsOwner)) return Overtaken(range);
+        var settled = await store.SettleAsync(cancellation).ConfigureAwait(false);
+        if (settled is not ReplicaStored) return settled;
+
+        var holdsCopies = !role.IsOwner && HoldsAny(range);
+        if (holdsCopies) CopiesFound(range);
+        var stray = table.MarksOf(range);
+
+        // Under a newer ring, this node may have sent records to an owner that the purge does not know.
+        if (roleOf(raise.Range) != role) return OtherRing(raise);
+        return new PurgeRaised(holdsCopies) { Holders = [.. stray.Holders.Select(mark => mark.Holder)], SurveyedTerm = stray.SurveyedTerm };
+    }
+
+    private static ReplicaRefusal OtherRing(PurgeRequest request) =>
+        new(RefusalReason.StaleRing, $"its ring's members or replicas differ from those in ring {request.Ticket.RingEpoch}");
+
     /// <summary>True if a purge could remove a record. A record with one live version is not decoded.</summary>
     private bool IsToRemove(StorageRow row, in RecordOutline outline, long? expiredBy)
     {
@@ -173,9 +237,11 @@ internal sealed class PurgeServer(
         if (outline.IsRegister || (outline.VectorEntries < Pruning.PruneFrom && !outline.HasSupersededRetries)) return null;
         var record = RecordCodec.Decode(row.Value);
         var entries = Pruning.PrunableOf(record, table.IsFormerMember);
-        return entries.IsEmpty && !marks.IsToPrune(record)
-            ? null
-            : new PrunableRecord(RowKey.TokenOf(row.Key.Span).Value, record.Hash(RowKey.KeyOf(row.Key).Span), entries);
+        if (entries.IsEmpty && !marks.IsToPrune(record)) return null;
+
+        // Pruning keeps the versions, so their timestamps still hide older ones.
+        var reports = ReportsNeeded.Of(record, isLastWriteWins: false);
+        return new PrunableRecord(RowKey.TokenOf(row.Key.Span).Value, record.Hash(RowKey.KeyOf(row.Key).Span), entries, reports);
     }
 
     private ReplicaRefusal Overtaken(TokenRange range)

@@ -6,7 +6,7 @@ internal sealed class ReclaimHandle(NodeContext node, NodeDisk disk, PeerTable p
     /// <summary>Estimates of the keys and reclaimable space in the stores.</summary>
     public SpaceMonitor Space { get; } = new(disk.Stores, node.Time);
 
-    public PurgeBlockers Blockers { get; } = new(node, peers);
+    public PurgeBlockers Blockers { get; } = new(node, disk.Directory.Purges, peers);
 
     public ClusterCompaction Compaction { get; } = new(node, peers, ask);
 }

@@ -30,6 +30,12 @@ internal sealed record AssignDotRequest : ReplicaRequest, ILocalKeyRequest
     public Observations Observed { get; init; } = Observations.None;
 
     /// <summary>
+    /// The mark term in which a coordinator that is no owner read <see cref="Observed"/>; otherwise null. In a later term, the member that
+    /// marked the coordinator may be gone.
+    /// </summary>
+    public uint? ObservedInTerm { get; set; }
+
+    /// <summary>
     /// True if the write supersedes every version that this store holds for the key: under last-write-wins, and under the siblings policy
     /// if the write has neither a context nor a condition.
     /// </summary>

@@ -50,6 +50,18 @@ internal sealed record PruneRequest(ReadOnlyMemory<byte> RowKey, ulong Hash, Imm
     internal override Token? RowToken => Node.RowKey.TokenOf(RowKey.Span);
 }
 
+/// <summary>
+/// Asks a store whether a record may leave this node, and to persist its stray mark. The response is <see cref="ReplicaStored"/>, or
+/// <see cref="RefusalReason.StalePurge"/> if a purge has begun since the record was read. Never leaves the process.
+/// </summary>
+/// <param name="Token">The record's token.</param>
+/// <param name="Mark">The recipient, and the purge number under which the record was read.</param>
+internal sealed record MarkHolderRequest(Token Token, StrayMark Mark) : ReplicaRequest
+{
+    /// <inheritdoc/>
+    internal override Token? RowToken => Token;
+}
+
 /// <summary>Whether the record was removed or pruned.</summary>
 internal sealed record PurgeApplied(bool IsChanged) : ReplicaReply;
 

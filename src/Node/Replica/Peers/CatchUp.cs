@@ -15,18 +15,19 @@ internal sealed class CatchUp(bool isRestart)
     private static readonly HintReport Nothing = new(default, 0);
 
     private readonly ConcurrentDictionary<ReplicaId, HintReport?> _reports = new();
-    private volatile bool _isCaughtUp = true;
+
+    /// <summary>The members that hold hints for this node or have not reported, so that writes need not visit all members.</summary>
+    private volatile KeyValuePair<ReplicaId, HintReport?>[] _outstanding = [];
     private bool _isRestart = isRestart;
     private readonly Lock _gate = new();
 
     /// <summary>The number of members that have not reported yet.</summary>
     public int Unheard => _reports.Count(report => report.Value is null);
 
-    /// <summary>True if this node may be missing writes for a token.</summary>
+    /// <summary>True if a member holds hints for a token, or has not reported.</summary>
     public bool IsBehind(Token token)
     {
-        if (_isCaughtUp) return false;
-        foreach (var (_, report) in _reports)
+        foreach (var (_, report) in _outstanding)
         {
             if (report is null || Holds(report, token)) return true;
         }
@@ -34,9 +35,23 @@ internal sealed class CatchUp(bool isRestart)
         return false;
     }
 
+    /// <summary>
+    /// True if a write of the token should read first. This ignores a member that is down and has not reported, unless it is an owner or
+    /// is marked. A read could not reach that member, and the owners report the versions that a write has not seen.
+    /// </summary>
+    public bool IsBehind(Token token, IPeerView peers, PurgeTable purges)
+    {
+        foreach (var (member, report) in _outstanding)
+        {
+            if (report is null ? IsAwaited(member, token, peers, purges) : Holds(report, token)) return true;
+        }
+
+        return false;
+    }
+
     /// <summary>True if one of the reachable members holds hints for this node, or has not reported yet.</summary>
     public bool LacksFrom(Func<ReplicaId, bool> isReachable) =>
-        !_isCaughtUp && _reports.Any(report => isReachable(report.Key) && (report.Value is null || HoldsAny(report.Value)));
+        Array.Exists(_outstanding, report => isReachable(report.Key));
 
     /// <summary>Sets the other members after a ring change.</summary>
     public void Use(IEnumerable<ReplicaId> others)
@@ -81,7 +96,13 @@ internal sealed class CatchUp(bool isRestart)
         }
     }
 
-    private void Update() => _isCaughtUp = _reports.Values.All(report => report is not null && !HoldsAny(report));
+    private void Update() => _outstanding = [.. _reports.Where(report => report.Value is null || HoldsAny(report.Value))];
+
+    private static bool IsAwaited(ReplicaId member, Token token, IPeerView peers, PurgeTable purges) =>
+        !peers.Down.Contains(member)
+        || peers.Ring is not { } ring
+        || ring.WriteOwnerIdsOf(ring.PartitionOf(token)).Contains(member)
+        || purges.Current.ValueOf(token).Marks.Covers(member, purgeNumber: 0);
 
     private static bool HoldsAny(HintReport report) => report.Partitions.Span.ContainsAnyExcept((byte)0);
 

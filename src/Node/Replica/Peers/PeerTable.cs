@@ -127,7 +127,7 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerProgress
 
     public bool HoldsHintsFor(ReplicaId replica) => disk.Hints.HoldsFor(replica);
 
-    public bool IsCatchingUp(Token token) => CatchUp.IsBehind(token);
+    public bool IsCatchingUp(Token token) => CatchUp.IsBehind(token, this, disk.Directory.Purges);
 
     public bool Supports(ReplicaId member, NodeFeature feature) => Features.Knows(member, feature);
 

@@ -22,11 +22,13 @@ internal sealed class LongVectors
 
     /// <summary>Returns a partition that is due to be purged, or null.</summary>
     /// <param name="now">Monotonic milliseconds.</param>
-    public TokenRange? Next(long now)
+    /// <param name="canPurge">False for a partition that is blocked; null if none is.</param>
+    public TokenRange? Next(long now, Func<TokenRange, bool>? canPurge = null)
     {
         foreach (var (partition, state) in _partitions)
         {
-            if (state.NotBefore <= now && _pausedUntil.GetValueOrDefault(partition) <= now) return partition;
+            var isDue = state.NotBefore <= now && _pausedUntil.GetValueOrDefault(partition) <= now;
+            if (isDue && canPurge?.Invoke(partition) != false) return partition;
         }
 
         return null;

@@ -22,14 +22,20 @@ internal sealed record PurgeState(ulong Number, ulong Id, bool IsOpen)
     /// <summary>The ballot and revision bounds that stand in for purged strong keys. They carry over to later purges.</summary>
     public RegisterFloor Floor { get; init; }
 
+    /// <summary>The members that may hold stray copies. They carry over to later purges.</summary>
+    public StrayMarks Marks { get; init; } = StrayMarks.None;
+
     /// <summary>The state of a partition that was never purged.</summary>
     public static PurgeState None { get; } = new(0, 0, false);
+
+    /// <summary>The state once another purge has begun.</summary>
+    public PurgeState Next(ulong number, ulong id, bool isOpen) => new(number, id, isOpen) { Floor = Floor, Marks = Marks };
 }
 
 /// <summary>
 /// This node's purge numbers. A purge permanently removes tombstones and expired records from a partition, and first increments the
 /// partition's purge number. Records travel with the number that they were read under, and replicas reject a stale one, so a delayed
-/// message cannot resurrect a deleted key.
+/// message cannot resurrect a deleted key. The table also holds the node's <see cref="StrayMarks"/>.
 /// </summary>
 /// <remarks>
 /// <para>A number is durable before it is used or announced, and never decreases. The first change creates the file <c>purges</c>, a
@@ -74,10 +80,13 @@ internal sealed class PurgeTable
     public static PurgeTable Open(IFileSystem files, string directory)
     {
         var path = Path.Combine(directory, FileName);
-        var table = new PurgeTable(bytes => CheckedFile.Write(files, path, bytes));
-        if (CheckedFile.Read(files, path) is { } kept) table._ranges = Decode(kept);
-        return table;
+        return CheckedFile.Read(files, path) is { } stored ? Load(stored, WriteFile) : new PurgeTable(WriteFile);
+
+        void WriteFile(byte[] bytes) => CheckedFile.Write(files, path, bytes);
     }
+
+    /// <summary>Creates a table with stored content.</summary>
+    public static PurgeTable Load(ReadOnlyMemory<byte> stored, Action<byte[]> persist) => new(persist) { _ranges = Decode(stored) };
 
     /// <summary>Describes what is wrong with the file's content; null if it is valid.</summary>
     public static string? Validate(byte[] content)
@@ -121,20 +130,23 @@ internal sealed class PurgeTable
     }
 
     /// <summary>Raises a partition's number for a purge. Durable on return, and idempotent for the same purge.</summary>
+    /// <param name="range">The partition.</param>
+    /// <param name="number">The purge's number.</param>
+    /// <param name="id">The purge's ID.</param>
+    /// <param name="acceptsAdopted">False to treat a number that this node has adopted like that of another purge.</param>
     /// <returns>False if another purge has raised the partition to this number or a higher one.</returns>
-    public bool TryRaise(TokenRange range, ulong number, ulong id)
+    public bool TryRaise(TokenRange range, ulong number, ulong id, bool acceptsAdopted = true)
     {
         lock (_gate)
         {
             foreach (var state in _ranges.ValuesOf(range))
             {
                 // An adopted number (ID 0) belongs to a running purge that has yet to contact this member.
-                if (state.Number > number || (state.Number == number && state.Id != id && state.Id != 0)) return false;
+                var isSamePurge = state.Id == id || (state.Id == 0 && acceptsAdopted);
+                if (state.Number > number || (state.Number == number && !isSamePurge)) return false;
             }
 
-            Change(range, state => state.Number == number && state.Id == id
-                ? state
-                : new PurgeState(number, id, IsOpen: true) { Floor = state.Floor });
+            Change(range, state => state.Number == number && state.Id == id ? state : state.Next(number, id, isOpen: true));
             return true;
         }
     }
@@ -168,16 +180,78 @@ internal sealed class PurgeTable
         _ranges.ValuesOf(range).All(state => state.Number == number && state.Id == id);
 
     /// <summary>Records that a purge has ended. Returns false if a later one has started.</summary>
-    public bool Close(TokenRange range, ulong number, ulong id)
+    /// <param name="range">The partition.</param>
+    /// <param name="number">The purge's number.</param>
+    /// <param name="id">The purge's ID.</param>
+    /// <param name="updateMarks">Applies what the purge has learned about stray copies; null to keep the marks.</param>
+    public bool Close(TokenRange range, ulong number, ulong id, Func<StrayMarks, StrayMarks>? updateMarks = null)
     {
         lock (_gate)
         {
             if (_ranges.ValuesOf(range).Any(state => state.Number > number)) return false;
-            Change(range, state => state.Number == number
-                ? state with { Id = id, IsOpen = false }
-                : new PurgeState(number, id, IsOpen: false) { Floor = state.Floor });
+            Change(range, state =>
+            {
+                var closed = state.Number == number ? state with { Id = id, IsOpen = false } : state.Next(number, id, isOpen: false);
+                return updateMarks is null ? closed : closed with { Marks = updateMarks(closed.Marks) };
+            });
             return true;
         }
+    }
+
+    /// <summary>The stray marks of a partition.</summary>
+    public StrayMarks MarksOf(TokenRange range) =>
+        _ranges.ValuesOf(range).Select(state => state.Marks).Aggregate((merged, marks) => merged.Merge(marks));
+
+    /// <summary>Adds a stray mark to the token's partition. Durable on return.</summary>
+    public void Mark(Token token, StrayMark mark)
+    {
+        lock (_gate)
+        {
+            if (_ranges.ValueOf(token).Marks.Covers(mark.Holder, mark.PurgeNumber)) return;
+            Change(PartitionAround(token), state => state with { Marks = state.Marks.With(mark) });
+        }
+    }
+
+    /// <summary>Marks members under the current purge numbers. Durable on return.</summary>
+    public void MarkAll(IEnumerable<(TokenRange Range, ReplicaId Holder)> holders)
+    {
+        lock (_gate)
+        {
+            var marked = _ranges;
+            foreach (var (range, holder) in holders)
+                marked = marked.With(range, state => state with { Marks = state.Marks.With(new StrayMark(holder, state.Number)) });
+            Persist(marked);
+        }
+    }
+
+    /// <summary>Records that all members have reported their holdings of these partitions in a term. Durable on return.</summary>
+    public void NoteSurveyed(IEnumerable<TokenRange> ranges, uint term)
+    {
+        lock (_gate)
+        {
+            var noted = _ranges;
+            foreach (var range in ranges) noted = noted.With(range, state => state with { Marks = state.Marks.SurveyedIn(term) });
+            Persist(noted);
+        }
+    }
+
+    /// <summary>Updates the stray marks for a ring. Call it before that ring is stored. Durable on return.</summary>
+    /// <param name="before">The stored ring; null for none.</param>
+    /// <param name="after">The new ring.</param>
+    /// <param name="self">This node.</param>
+    public void UseRing(RingDocument? before, RingDocument after, ReplicaId self)
+    {
+        var term = StrayMarks.TermOf(after);
+        if (term == 0) return;
+
+        // A cluster that keeps marks from its first ring has no unmarked copies.
+        if (after.Epoch == DataDirectory.FirstEpoch) NoteSurveyed([TokenRange.All], term);
+        if (before is null) return;
+        MarkAll(FormerOwners.Between(before, after, self));
+        if (after.Generation == before.Generation) return;
+
+        // The disks were restored from copies of different ages, so a holder's copy may be newer than its sender's marks.
+        lock (_gate) Change(TokenRange.All, state => state with { Marks = state.Marks with { SurveyedTerm = 0 } });
     }
 
     /// <summary>
@@ -204,8 +278,7 @@ internal sealed class PurgeTable
     /// </summary>
     public void Adopt(TokenRange range, ulong number)
     {
-        lock (_gate)
-            Change(range, state => state.Number >= number ? state : new PurgeState(number, 0, IsOpen: true) { Floor = state.Floor });
+        lock (_gate) Change(range, state => state.Number >= number ? state : state.Next(number, id: 0, isOpen: true));
     }
 
     /// <summary>Adopts a number for the token's partition if it is higher than the current one.</summary>
@@ -258,7 +331,8 @@ internal sealed class PurgeTable
                 taken = taken.With(range, state =>
                 {
                     var latest = state.Number >= theirs.Number ? state : theirs with { Id = theirs.IsOpen ? 0 : theirs.Id };
-                    return latest with { Floor = state.Floor.Merge(theirs.Floor) };
+                    var marks = state.Marks.SurveyedIn(theirs.Marks.SurveyedTerm);
+                    return latest with { Floor = state.Floor.Merge(theirs.Floor), Marks = marks };
                 });
             }
 
@@ -305,9 +379,15 @@ internal sealed class PurgeTable
             IsOpen = part.Value.IsOpen,
             Floor = PurgeCodec.ToWire(part.Value.Floor),
             Pruned = { PrunedIn(part.Value).Select(key => PurgeCodec.ToWire(new PrunedKey(key.Key, 0, key.Value))) },
+            Marks = { part.Value.Marks.Holders.Select(ToWire) },
+            SurveyedTerm = part.Value.Marks.SurveyedTerm,
         }));
         return wire.ToByteArray();
     }
+
+    private static Wire.StrayMark ToWire(StrayMark mark) => new() { Holder = mark.Holder.Value, PurgeNumber = mark.PurgeNumber };
+
+    private static StrayMark FromWire(Wire.StrayMark mark) => new(new ReplicaId(mark.Holder), mark.PurgeNumber);
 
     private static PurgeState FromWire(Wire.PurgeRange range) => new(range.Number, range.Id, range.IsOpen)
     {
@@ -315,6 +395,7 @@ internal sealed class PurgeTable
             ? null
             : range.Pruned.Select(PurgeCodec.FromWire).ToImmutableSortedDictionary(key => key.Token, key => key.Actors),
         Floor = PurgeCodec.FromWire(range.Floor),
+        Marks = new StrayMarks([.. range.Marks.Select(FromWire)], range.SurveyedTerm),
     };
 
     private static TokenMap<PurgeState> Decode(ReadOnlyMemory<byte> bytes)

@@ -9,17 +9,34 @@ namespace AkkaKv.Node;
 /// <remarks>
 /// Requests are checked when they take effect, not when they arrive, so a request that became stale while queued is not applied. Once a
 /// store has adopted a ring with a <em>pending</em> move (<see cref="AppliedRing"/>), any later read from it includes every write whose
-/// coordinator was unaware of the new replicas.
+/// coordinator was unaware of the new replicas. Likewise, a store that has adopted a new mark term accepts no stray copy whose mark may
+/// have been lost, so a <see cref="HoldingsSurvey"/> finds all of those.
 /// </remarks>
 internal sealed class RingFence
 {
+    /// <summary>The epoch of the first ring with the current mark term that this store has used.</summary>
+    private long _termBeganIn;
+
     /// <summary>The store's ring; null until the node has one.</summary>
-    public Ring? Ring { get; set; }
+    public Ring? Ring
+    {
+        get;
+        set
+        {
+            if (value is not null && value.MarkTerm != (field?.MarkTerm ?? 0)) _termBeganIn = value.Epoch;
+            field = value;
+        }
+    }
 
     /// <summary>Returns the rejection for a stale request, or null if the request may proceed.</summary>
     public ReplicaRefusal? Refusal(ReplicaRequest request, long ringEpoch)
     {
-        if (Ring is not { } ring || ringEpoch >= ring.Epoch || TokensOf(request) is not { } tokens) return null;
+        if (Ring is not { } ring) return null;
+        if (request is AssignDotRequest write && write.ObservedInTerm < ring.MarkTerm)
+            return new ReplicaRefusal(RefusalReason.StalePurge, "a member has left since the record was read");
+        if (ringEpoch >= ring.Epoch || TokensOf(request) is not { } tokens) return null;
+        if (ringEpoch < _termBeganIn && request is ReplicaStore store && store.HintFor != default)
+            return new ReplicaRefusal(RefusalReason.StaleRing, $"the request used ring {ringEpoch}, but the members have changed since");
         var changed = ChangedIn(ring, tokens);
         return ringEpoch >= changed ? null : new ReplicaRefusal(
             RefusalReason.StaleRing, $"the request used ring {ringEpoch}, but the partition's replicas changed in ring {changed}");

@@ -59,6 +59,7 @@ internal sealed class RingStorage
             // A higher generation means that the cluster was restored from a backup. Dots assigned since that backup may survive only in
             // client contexts. A new dot epoch prevents reusing them for other writes.
             if (ring.Generation > _stored?.Generation) _directory.Epochs.RaiseAll();
+            _directory.Purges.UseRing(_stored, ring, _directory.ReplicaId);
             if (!ReferenceEquals(ring, _stored)) _directory.WriteRing(ring);
         }
         catch (IOException e)

@@ -26,6 +26,7 @@ namespace AkkaKv.Node;
 /// ReplicaScan                          -> ReplicaRows
 /// ReplicaKeyScan                       -> ReplicaKeys
 /// RemoveRequest, PruneRequest          -> PurgeApplied when durable
+/// MarkHolderRequest                    -> ReplicaStored when the stray mark is durable
 /// StoreBarrier                         -> ReplicaStored when all earlier writes are durable
 /// RewriteRequest                       -> ReplicaStored; the node sends this to itself after losing rows
 /// TrackRangeRequest, RangeDropRequest  -> ReplicaStored
@@ -46,6 +47,9 @@ internal sealed class StoreReplica
 
     /// <summary>The most partition promises that wait for the disk. Further requests are rejected.</summary>
     private const int WaitingPromiseLimit = 256;
+
+    /// <summary>The most requests that wait for a stray mark. Further ones are rejected.</summary>
+    private const int WaitingMarkLimit = 16_384;
 
     private static readonly ReplicaStored Stored = new();
 
@@ -76,6 +80,7 @@ internal sealed class StoreReplica
     private bool _isDrainScheduled;
     private int _waitingReads;
     private int _waitingPromises;
+    private int _waitingMarks;
 
     /// <summary>The ingestion that is being committed, if any.</summary>
     private (object Caller, ulong Number, IngestRequest Request)? _ingesting;
@@ -324,6 +329,9 @@ internal sealed class StoreReplica
 
         switch (work.Request)
         {
+            case ReplicaRead read when read.Holder != default && !IsMarked(Token.Of(read.Key.Span), new(read.Holder, read.PurgeNumber)):
+                HandleAfterMarking(caller, work, Token.Of(read.Key.Span), new StrayMark(read.Holder, read.PurgeNumber));
+                break;
             case ReplicaRead read:
                 var row = RowId.Of(read.Key);
                 if (read.PurgeNumber > 0 && _merge.Purges.ShouldAdopt(row.Token, read.PurgeNumber) && _waitingReads < WaitingReadLimit)
@@ -382,6 +390,9 @@ internal sealed class StoreReplica
             case PruneRequest prune:
                 Enqueue(caller, work, RowId.FromRowKey(prune.RowKey));
                 break;
+            case MarkHolderRequest request:
+                MarkHolder(caller, work, request);
+                break;
             case StoreBarrier:
                 Enqueue(caller, work, RowId.FromRowKey(StoreBarrier.RowKey));
                 break;
@@ -403,6 +414,37 @@ internal sealed class StoreReplica
             _waitingReads--;
             if (failure is null) Handle(caller, work);
             else Reject(caller, work.Number, RefusalReason.Unreadable, failure.Message);
+        });
+    }
+
+    private void MarkHolder(object caller, in ReplicaWork work, MarkHolderRequest request)
+    {
+        // Check the number after the mark: a purge that raises it later then finds the mark.
+        var isMarked = IsMarked(request.Token, request.Mark);
+        if (_merge.CheckPurgeNumber(request.Token, request.Mark.PurgeNumber) is { } stale)
+            _port.Respond(caller, new WorkResponse(work.Number, stale));
+        else if (isMarked)
+            _port.Respond(caller, new WorkResponse(work.Number, Stored));
+        else
+            HandleAfterMarking(caller, work, request.Token, request.Mark);
+    }
+
+    private bool IsMarked(Token token, StrayMark mark) => _merge.Purges.Current.ValueOf(token).Marks.Covers(mark.Holder, mark.PurgeNumber);
+
+    private void HandleAfterMarking(object caller, ReplicaWork work, Token token, StrayMark mark)
+    {
+        if (_waitingMarks == WaitingMarkLimit)
+        {
+            Reject(caller, work.Number, RefusalReason.Overloaded, "too many requests are waiting for the disk");
+            return;
+        }
+
+        _waitingMarks++;
+        _port.WriteMetadata(() => _merge.Purges.Mark(token, mark), failure =>
+        {
+            _waitingMarks--;
+            if (failure is null) Handle(caller, work);
+            else Reject(caller, work.Number, RefusalReason.ReadOnly, failure.Message);
         });
     }
 

@@ -51,7 +51,11 @@ internal sealed class Coordinator : IRegisterPort
 
     /// <summary>A replica request in flight, with the ring epoch under which it was sent.</summary>
     private readonly record struct PendingReplicaRequest(
-        Operation Operation, ReplicaId Replica, ReplicaRequest Request, long Deadline, long SentAt, long RingEpoch);
+        Operation Operation, ReplicaId Replica, ReplicaRequest Request, long Deadline, long SentAt, long RingEpoch)
+    {
+        /// <summary>True until the local replica allows the request to be sent (<see cref="OutgoingRecords"/>).</summary>
+        public bool IsHeld { get; init; }
+    }
 
     public CoordinatorEnvironment Environment { get; }
 
@@ -271,6 +275,10 @@ internal sealed class Coordinator : IRegisterPort
         {
             OnStaleRing(number, pending);
         }
+        else if (pending.IsHeld && reply is ReplicaStored)
+        {
+            Transmit(number, pending with { IsHeld = false });
+        }
         else
         {
             if (reply is ReplicaRecord) Ranking.RecordLatency(pending.Replica, Now - pending.SentAt);
@@ -302,8 +310,27 @@ internal sealed class Coordinator : IRegisterPort
         }
 
         // The new ring has the same owners for this key; otherwise the operation would have moved to it.
-        _pending[number] = pending with { RingEpoch = Ring.Epoch };
-        _port.Send(pending.Replica, number, pending.Request, pending.Deadline, Ring.Epoch);
+        Dispatch(number, pending with { RingEpoch = Ring.Epoch });
+    }
+
+    /// <summary>All requests of operations pass through here, so no record leaves without its stray mark.</summary>
+    private void Dispatch(ulong number, in PendingReplicaRequest pending)
+    {
+        if (OutgoingRecords.PrerequisiteOf(Environment, Ring!, pending.Replica, pending.Request) is { } prerequisite)
+        {
+            _pending[number] = pending with { IsHeld = true };
+            _port.Send(Environment.Self, number, prerequisite, pending.Deadline, pending.RingEpoch);
+        }
+        else
+        {
+            Transmit(number, pending);
+        }
+    }
+
+    private void Transmit(ulong number, in PendingReplicaRequest pending)
+    {
+        _pending[number] = pending;
+        SendSampled(pending.Replica, number, Spans.Attach(pending.Operation.Ticket, pending.Request), pending.Deadline, pending.RingEpoch);
     }
 
     /// <summary>Ticks twice per hedging delay, so that a slow response is noticed at most half a delay late.</summary>
@@ -344,9 +371,8 @@ internal sealed class Coordinator : IRegisterPort
     {
         if (!operation.IsInFlight) return 0;
         var number = NewNumber();
-        _pending.Add(number, new PendingReplicaRequest(operation, replica, request, deadline, Now, operation.RingEpoch));
         operation.PendingRequests.Add(number);
-        SendSampled(replica, number, Spans.Attach(operation.Ticket, request), deadline, operation.RingEpoch);
+        Dispatch(number, new PendingReplicaRequest(operation, replica, request, deadline, Now, operation.RingEpoch));
         return number;
     }
 

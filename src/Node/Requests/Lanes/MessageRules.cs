@@ -65,7 +65,7 @@ internal static class MessageRules
             or MessageKind.TreeHashes or MessageKind.LeafEntries or MessageKind.EntriesWanted or MessageKind.TransferQuery
             or MessageKind.PurgeRaise or MessageKind.PurgeList or MessageKind.PurgeRemove or MessageKind.PurgeClose
             or MessageKind.PurgePrune or MessageKind.PurgeNumbersQuery or MessageKind.PurgeRaised or MessageKind.PurgeRemoved
-            or MessageKind.PurgeNumbers => MessageRule.NodesOnly,
+            or MessageKind.PurgeNumbers or MessageKind.HoldingsQuery or MessageKind.HoldingsReport => MessageRule.NodesOnly,
 
         _ => null,
     };

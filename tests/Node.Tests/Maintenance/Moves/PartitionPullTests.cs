@@ -150,6 +150,8 @@ public sealed class PartitionPullTests
 
         public void AdoptFloor(RepairRange range, RegisterFloor floor) => Floor = floor;
 
+        public void AdoptPurgeNumber(RepairRange range, ulong number) => throw new NotSupportedException();
+
         public Task SettleAsync(IReadOnlyCollection<ReadOnlyMemory<byte>> keys, CancellationToken cancellation)
         {
             SettlesLeft -= keys.Count;

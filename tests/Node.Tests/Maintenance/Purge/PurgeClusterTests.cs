@@ -49,33 +49,35 @@ public sealed class PurgeClusterTests
     }
 
     [Fact]
-    public async Task Down_member_should_block_the_purge_and_be_named()
+    public async Task Down_member_should_block_only_the_purges_of_its_partitions_and_be_named()
     {
         await using var cluster = await TestCluster.StartAsync(4, Fast + "\nakkakv.cluster.expect = 4");
         await JobsAsync(cluster);
         var ring = cluster[0].Running.Parts.Context.Ring!;
-        // The purge waits even for a down member that is not a replica of the key.
         var away = cluster[3];
         var awayId = away.Running.Parts.Context.Self;
-        var key = Enumerable.Range(0, 1000).Select(number => $"k{number}")
-            .First(key => !ring.OwnersOf(Token.Of(Encoding.UTF8.GetBytes(key))).Any(owner => owner.ReplicaId == awayId));
+        var keys = Enumerable.Range(0, 1000).Select(number => $"k{number}")
+            .ToLookup(key => ring.OwnersOf(Token.Of(Encoding.UTF8.GetBytes(key))).Any(owner => owner.ReplicaId == awayId));
+        var (key, unrelated) = (keys[true].First(), keys[false].First());
         var rowKey = RowKey.Of(Encoding.UTF8.GetBytes(key));
-        await cluster.Http.PutAsync($"/kv/{key}", "v1");
-        await cluster.Http.DeleteAsync($"/kv/{key}");
+        await cluster.Http.PutAsync($"/kv/{key}?w=all&strict=true", "v1");
+        await cluster.Http.DeleteAsync($"/kv/{key}?w=all&strict=true");
         await away.StopAsync();
+        await Eventually.HoldsAsync(
+            () => Task.FromResult(cluster.Nodes.Take(3).All(node => !node.Running.Parts.Peers.IsReachable(awayId))), "n4 is unreachable");
+
+        await cluster.Http.PutAsync($"/kv/{unrelated}", "v1");
+        await cluster.Http.DeleteAsync($"/kv/{unrelated}");
+        await PurgedAsync([.. cluster.Nodes.Take(3)], RowKey.Of(Encoding.UTF8.GetBytes(unrelated)));
 
         var partition = ring.PartitionOf(RowKey.TokenOf(rowKey));
-        await cluster.Http.PostAsync($"/cluster/repair:start?partition={partition}", "");
-        var job = default(JsonElement);
-        await Eventually.HoldsAsync(
-            async () => LastPurge(job = await JobAsync(cluster[0], partition)) is { } purge
-                && purge.TryGetProperty("blockedBy", out var why) && why.GetString()!.Contains("n4 is unavailable", StringComparison.Ordinal),
-            () => $"the purge names the unavailable member. The job: {job}");
+        Assert.Equal("n4 is unreachable", cluster[0].Running.Parts.Reclaim.Blockers.Of(ring, partition));
         Assert.Contains(cluster.Nodes.Take(3), node => node.Running.Parts.Disk.Stores.Any(store => store.Get(rowKey) is not null));
 
         await away.StartAsync();
         await cluster.ConnectedAsync();
-        await PurgedAsync(cluster.Nodes, rowKey);
+        var owners = ring.OwnerIdsOf(partition);
+        await PurgedAsync([.. cluster.Nodes.Where(node => owners.Contains(node.Running.Parts.Context.Self))], rowKey);
     }
 
     [Fact]
@@ -151,8 +153,6 @@ public sealed class PurgeClusterTests
         var answer = await node.Http.GetAsync($"/cluster/repair?partition={partition}");
         return answer.Json.TryGetProperty("jobs", out var jobs) ? jobs[0] : JsonDocument.Parse("""{"state":"none"}""").RootElement;
     }
-
-    private static JsonElement? LastPurge(JsonElement job) => job.TryGetProperty("lastPurge", out var purge) ? purge : null;
 
     private static long Rounds(JsonElement job) =>
         job.TryGetProperty("history", out var history) && history.GetArrayLength() > 0 ? history[history.GetArrayLength() - 1].GetProperty("number").GetInt64() : 0;

@@ -36,6 +36,9 @@ internal sealed class QuorumRead
         _tally = new ReadTally(Fallbacks);
     }
 
+    /// <summary>True if this node may store what it reads without owning it, so that the other replicas must mark it.</summary>
+    public bool LeavesStrayCopy { get; set; }
+
     /// <inheritdoc cref="ReadTally.PlainRecord"/>
     public ReadOnlyMemory<byte> PlainRecord => _tally.PlainRecord;
 
@@ -225,7 +228,12 @@ internal sealed class QuorumRead
     {
         _sentAt = _coordinator.Now;
         var purgeNumber = _coordinator.Environment.PurgeOf(_row.Token).Number;
-        var read = new ReplicaRead(_row.Key, replica == _selfIfFirst ? 0 : _localHash) { PurgeNumber = purgeNumber };
+        var self = _coordinator.Environment.Self;
+        var read = new ReplicaRead(_row.Key, replica == _selfIfFirst ? 0 : _localHash)
+        {
+            PurgeNumber = purgeNumber,
+            Holder = LeavesStrayCopy && replica != self ? self : default,
+        };
         _coordinator.Send(_operation, replica, read);
     }
 }

@@ -161,6 +161,14 @@ internal sealed class Replication
 
     private bool LacksThirdCopy => !IsMetByOwners && _tally.Copies == 2 && NeedsThirdCopy(_tally.Durable);
 
+    /// <summary>
+    /// True if this coordinator can count as a fallback node. Where deletes have horizons, it must not acknowledge a write alone, because
+    /// their tombstones are purged while one member is absent (<see cref="ReportsNeeded"/>).
+    /// </summary>
+    private bool CountsItself => !IsOwner && !(_ring.MarkTerm > 0 && _ring.DataCenters.Length > 1 && IsMetByOneCopy);
+
+    private bool IsMetByOneCopy => _requirement.Level != Consistency.EachQuorum && _requirement.Groups.All(group => group.Required <= 1);
+
     private static ulong Bit(int slot) => 1UL << slot;
 
     /// <summary>Plans a replication from the start, and forgets all responses to the previous one.</summary>
@@ -230,7 +238,7 @@ internal sealed class Replication
     {
         var unused = _ring.FallbacksOf(_partition, DataCenterOf(Self)).Select(member => member.ReplicaId)
             .Where(node => node != Self && _coordinator.Environment.IsReachable(node)).ToList();
-        if (!IsOwner) unused.Add(Self);
+        if (CountsItself) unused.Add(Self);
         List<ReplicaId> filled = [];
         foreach (var owner in _owners)
         {
@@ -530,7 +538,7 @@ internal sealed class Replication
     /// True if this coordinator can be the slot's fallback node. It fills at most one slot, and only one that counts toward W.
     /// </summary>
     private bool CanFillLocally(int slot) =>
-        !IsOwner && !_isStrict && !_hasLocalWriteFailed && (_localSlot < 0 || _localSlot == slot) && CountsFor(Self, _owners[slot])
+        CountsItself && !_isStrict && !_hasLocalWriteFailed && (_localSlot < 0 || _localSlot == slot) && CountsFor(Self, _owners[slot])
         && _requirement.Groups.Any(group => group.Owners.Contains(_owners[slot]));
 
     private void StoreHints(ulong owners)

@@ -54,6 +54,9 @@ internal sealed class WriteOperation : Operation
     /// <summary>What the coordinator learned apart from <see cref="_read"/>: earlier reads, and unseen versions.</summary>
     private ObservedRecord _observedEarlier = ObservedRecord.None;
 
+    /// <inheritdoc cref="AssignDotRequest.ObservedInTerm"/>
+    private uint? _observedInTerm;
+
     /// <summary>The ring epoch under which the dot was requested.</summary>
     private long _dotRingEpoch;
 
@@ -127,7 +130,7 @@ internal sealed class WriteOperation : Operation
         _replication.Clear();
         (_write, _state, _supersedes, _read, _observedEarlier) = (default, State.Validating, null, null, ObservedRecord.None);
         (_dotRingEpoch, _assigned, _siblingWarning, _sentAt, _isDurableLocally) = (0, null, "", 0, false);
-        (_unseen, _purgeResends, _hintAttempts, _context) = (null, null, 0, null);
+        (_unseen, _purgeResends, _hintAttempts, _context, _observedInTerm) = (null, null, 0, null, null);
     }
 
     // Events, dispatched by state. The states follow in protocol order.
@@ -238,8 +241,18 @@ internal sealed class WriteOperation : Operation
         }
 
         _read ??= new QuorumRead(Coordinator, this);
+        if (!IsOwner) ReadAsFallback(_read);
         _read.Begin(Ring, new RowId(_write.Token, _write.Key), level, mustFind, isStrict: false, byDefault);
         TryCompleteRead();
+    }
+
+    /// <summary>The replicas mark this node under its current purge number, so what it reads is valid only under that number.</summary>
+    private void ReadAsFallback(QuorumRead read)
+    {
+        var term = Coordinator.Ring!.MarkTerm;
+        read.LeavesStrayCopy = term > 0;
+        _observedInTerm ??= term;
+        _observedEarlier = _observedEarlier.Merge(new ObservedRecord(null, Environment.PurgeOf(_write.Token).Number));
     }
 
     private void OnReadResponse(ReplicaId from, ReplicaReply reply)
@@ -325,6 +338,7 @@ internal sealed class WriteOperation : Operation
         Coordinator.CancelRequests(this);
         var request = CreateDotRequest();
         request.QuorumSpace = QuorumSpace;
+        request.ObservedInTerm = _observedInTerm;
         if (_write.Request is MergeableUpdate) request.Terms = _write.CreateUpdateTerms(Environment, Ring);
         if (_replication.MayLackMajority) Coordinator.LastMinorityWriteAt = Coordinator.Now;
         if (ProtectedSince() is { } since) request.ProtectedSince = since;
@@ -383,6 +397,7 @@ internal sealed class WriteOperation : Operation
             case ReplicaRefusal { Reason: RefusalReason.StalePurge }:
                 _supersedes = _context?.Vector;
                 _observedEarlier = ObservedRecord.None;
+                _observedInTerm = null;
                 if (_unseen is not null)
                 {
                     _unseen.CollectAgain();
