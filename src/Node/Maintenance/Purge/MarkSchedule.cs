@@ -7,7 +7,7 @@ namespace AkkaKv.Node;
 /// <param name="intervalMilliseconds">The minimum time between two purges of a partition.</param>
 internal sealed class MarkSchedule(long intervalMilliseconds)
 {
-    /// <summary>One purge clears the marks of all owners, and would cancel a running one, so the others leave time for the leader.</summary>
+    /// <summary>One purge clears the marks of all owners, and would cancel a running one, so the others wait for the leader.</summary>
     private const int IntervalsForLeader = 3;
 
     private readonly Dictionary<TokenRange, Wait> _waits = [];

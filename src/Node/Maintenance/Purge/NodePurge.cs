@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
