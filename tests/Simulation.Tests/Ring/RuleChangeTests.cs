@@ -36,6 +36,50 @@ public sealed class RuleChangeTests
     }
 
     [Fact]
+    public void Member_that_has_the_rule_should_not_need_later_rings()
+    {
+        var (down, others) = (_becoming.Members[0], _becoming.Members[1..]);
+        Report(down, _becoming, isInSync: false);
+        Assert.Null(_reports.Next(_becoming));
+        var later = _becoming with { Epoch = _becoming.Epoch + 1 };
+        foreach (var member in others) Report(member, later, isInSync: false);
+
+        Assert.Equal(ConflictPolicy.NearlyStrong, new Ring(_reports.Next(later)!).Conflicts.Of("key"u8));
+    }
+
+    [Theory]
+    [InlineData(false, 1, true)]
+    [InlineData(true, 1, false)]
+    [InlineData(false, 2, false)]
+    public void Comparisons_should_count_until_a_partition_of_the_member_changes(bool isOwner, int epochsLater, bool isStrong)
+    {
+        var ring = Step(_becoming);
+        var down = ring.Members.Index().First(member => ring.Partitions[0].Owners.Contains(member.Index) == isOwner).Item;
+        Report(down, ring, isInSync: true);
+        Assert.Null(_reports.Next(ring));
+
+        // A ring that the leader has missed may have had other rules.
+        var epoch = ring.Epoch + epochsLater;
+        var later = ring with { Epoch = epoch, Partitions = ring.Partitions.SetItem(0, new Partition(ring.Partitions[0].Owners, epoch)) };
+        foreach (var member in ring.Members.Remove(down)) Report(member, later, isInSync: true);
+
+        Assert.Equal(isStrong, _reports.Next(later) is not null);
+    }
+
+    [Fact]
+    public void Owner_that_leaves_without_a_successor_should_hand_off_its_records_first()
+    {
+        var pending = RingChange.Apply(Step(_becoming), [new ReplicasEdit(2)]);
+        var moved = pending with { Partitions = [.. pending.Partitions.Select(partition => partition with { Phase = MovePhase.Moved })] };
+        foreach (var member in moved.Members) Report(member, moved, isInSync: true);
+
+        Assert.Null(RuleChange.Next(moved, _reports));
+        var done = _reports.Next(moved)!;
+        Assert.Null(_reports.Next(done));
+        Assert.True(new Ring(Step(done)).Conflicts.IsStrong("key"u8));
+    }
+
+    [Fact]
     public void Only_hints_from_before_the_ring_should_count()
     {
         var drain = new HintDrain();

@@ -144,7 +144,7 @@ internal sealed class RuleRun
         Simulation.Moves.Decide(_bug == RuleBug.StrongAtOnce ? AtOnce(changed) : changed);
         // Constant membership changes would keep the key from becoming strong.
         if (Chance.Of(0.7)) _editEvery = 0;
-        Wait(0, 300, () => IsStrong);
+        Wait(0, _editEvery == 0 ? 300 : 1_500, () => IsStrong);
         _editEvery = 0;
         _requestsLeft += Chance.OneOf([2, RequestsPerPhase]);
         Wait(0, 2_000, () => IsStrong);

@@ -24,6 +24,9 @@ internal sealed class RepairLog(TimeProvider time)
 
     /// <summary>Exchanges that began under an older ring epoch are ignored.</summary>
     private long _countsFrom;
+
+    /// <summary>The epoch of the ring for which the stamps are valid.</summary>
+    private long _validFor;
     private volatile ExchangeReport _totals = new() { Outcome = ExchangeOutcome.Equal };
     private long _exchanges;
 
@@ -53,16 +56,21 @@ internal sealed class RepairLog(TimeProvider time)
     public bool Lacks(int partition) =>
         _ring is { } ring && (Of(partition)?.ComparedWith.Count ?? 0) < Math.Max(1, (ring.OwnerIdsOf(partition).Length - 1) / 2);
 
-    /// <summary>True once this node has compared each partition with enough owners, under the ring of an epoch or a later one.</summary>
-    public bool IsComparedSince(long ringEpoch) => Interlocked.Read(ref _countsFrom) >= ringEpoch && !_owned.Any(Lacks);
+    /// <summary>True once this node has compared each partition with enough owners, since its last change up to an epoch.</summary>
+    public bool IsComparedSince(long ringEpoch) => Interlocked.Read(ref _validFor) >= ringEpoch && !_owned.Any(Lacks);
 
-    /// <summary>Switches to a new ring. While keys are becoming strong, all partitions must be compared again.</summary>
+    /// <summary>Switches to a new ring. While keys are becoming strong, a partition that changes must be compared again.</summary>
     public void Use(Ring ring, ReplicaId self)
     {
-        if (ring.Document.Partitions.Length != _ring?.Document.Partitions.Length || ring.Conflicts.HasBecoming)
+        if (ring.Document.Partitions.Length != _ring?.Document.Partitions.Length)
         {
             Interlocked.Exchange(ref _countsFrom, ring.Epoch);
             _stamps.Clear();
+        }
+        else
+        {
+            foreach (var partition in _stamps.Keys.Where(partition => IsOutdated(ring, partition, _ring.Epoch)))
+                _stamps.TryRemove(partition, out _);
         }
 
         _ring = ring;
@@ -71,6 +79,7 @@ internal sealed class RepairLog(TimeProvider time)
             .. Enumerable.Range(0, ring.Document.Partitions.Length)
                 .Where(partition => ring.OwnerIdsOf(partition) is { Length: > 1 } owners && owners.Contains(self)),
         ];
+        Interlocked.Exchange(ref _validFor, ring.Epoch);
     }
 
     /// <summary>Adds an exchange that has ended.</summary>
@@ -93,7 +102,7 @@ internal sealed class RepairLog(TimeProvider time)
             };
         }
 
-        if (ringEpoch < Interlocked.Read(ref _countsFrom)) return;
+        if (ringEpoch < Interlocked.Read(ref _countsFrom) || (_ring is { } ring && IsOutdated(ring, partition, ringEpoch))) return;
         var now = time.GetUtcNow();
         var isWhole = report.Outcome != ExchangeOutcome.Failed;
         _stamps.AddOrUpdate(partition, _ => Next(null), (_, before) => Next(before));
@@ -104,4 +113,8 @@ internal sealed class RepairLog(TimeProvider time)
             return new RepairStamp(peer, now, report, isWhole ? now : before?.WholeAt, isWhole ? compared.Add(peer) : compared);
         }
     }
+
+    /// <summary>The ring that starts the comparisons marks all partitions as changed (<see cref="RuleChange"/>).</summary>
+    private static bool IsOutdated(Ring ring, int partition, long comparedInEpoch) =>
+        ring.Conflicts.HasBecoming && ring.PartitionAt(partition).ChangedInEpoch > comparedInEpoch;
 }

@@ -16,6 +16,9 @@ internal sealed class MoveReports : IMoveProgress
     /// <summary>A ring for which no step is possible. It is not evaluated again until a new report arrives.</summary>
     private RingDocument? _idleRing;
 
+    private RingDocument? _latestRing;
+    private long _rulesSince;
+
     /// <summary>The latest report of each member.</summary>
     public IEnumerable<MoveReport> Latest => _reports.Values.Select(known => known.Report);
 
@@ -36,6 +39,7 @@ internal sealed class MoveReports : IMoveProgress
     /// <summary>Forgets the reports of members that are no longer present.</summary>
     public void Use(RingDocument ring)
     {
+        Observe(ring);
         var present = ring.Members.Where(member => member.IsPresent).Select(member => member.ReplicaId.Value).ToHashSet();
         foreach (var gone in _reports.Keys.Where(replica => !present.Contains(replica)).ToList())
         {
@@ -71,6 +75,7 @@ internal sealed class MoveReports : IMoveProgress
     public RingDocument? Next(RingDocument ring)
     {
         if (ReferenceEquals(ring, _idleRing)) return null;
+        Observe(ring);
         var next = RingMoves.Next(ring, this);
         if (next is null) _idleRing = ring;
         return next;
@@ -89,4 +94,14 @@ internal sealed class MoveReports : IMoveProgress
 
     /// <inheritdoc/>
     public bool HasHeldOnlyItsOwn(ReplicaId member, long epoch) => _cleanEpochs.GetValueOrDefault(member.Value) >= epoch;
+
+    /// <inheritdoc/>
+    public long RulesSince(RingDocument ring) => ring.Epoch == _latestRing?.Epoch ? _rulesSince : ring.Epoch;
+
+    private void Observe(RingDocument ring)
+    {
+        if (ring.Epoch == _latestRing?.Epoch) return;
+        if (_latestRing is null || !RuleChange.KeepsReports(_latestRing, ring)) _rulesSince = ring.Epoch;
+        _latestRing = ring;
+    }
 }

@@ -113,7 +113,8 @@ public sealed class RepairPlanTests
         var ring = RingOf([0, 1, 2, 3, 4]);
         _log.Use(ring, Member(0));
         _log.Add(0, Member(1), Equal, ringEpoch: 1);
-        var becoming = new Ring(ring.Document with { Epoch = 2, ConflictRules = [new ConflictRule([], ConflictPolicy.BecomingStrong)] });
+        var becoming = new Ring(
+            RuleChange.Fenced(ring.Document with { Epoch = 2, ConflictRules = [new ConflictRule([], ConflictPolicy.NearlyStrong)] }));
         _log.Use(becoming, Member(0));
         _log.Add(0, Member(1), Equal, ringEpoch: 1);
         Assert.Equal((0, Member(1)), Next(becoming));
@@ -124,6 +125,11 @@ public sealed class RepairPlanTests
         Assert.Null(Next(becoming));
         Assert.True(_log.IsComparedSince(2));
         Assert.False(_log.IsComparedSince(3));
+
+        _log.Use(new Ring(becoming.Document with { Epoch = 3 }), Member(0));
+        Assert.True(_log.IsComparedSince(3));
+        _log.Use(new Ring(RuleChange.Fenced(becoming.Document with { Epoch = 4 })), Member(0));
+        Assert.False(_log.IsComparedSince(4));
     }
 
     private (int Partition, ReplicaId Peer)? Next(Ring ring, Func<ReplicaId, bool>? isReachable = null) =>

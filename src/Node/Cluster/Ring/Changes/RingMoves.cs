@@ -17,6 +17,9 @@ internal interface IMoveProgress
 
     /// <summary>True if <see cref="HoldsOnlyItsOwn"/> has been true at some time.</summary>
     bool HasHeldOnlyItsOwn(ReplicaId member, long epoch) => HoldsOnlyItsOwn(member, epoch);
+
+    /// <summary>The oldest epoch whose reports count toward a ring's pending rules (<see cref="RuleChange.KeepsReports"/>).</summary>
+    long RulesSince(RingDocument ring) => ring.Epoch;
 }
 
 /// <summary>Decides the next steps of a ring's partition moves, and the source of each transfer. Pure.</summary>

@@ -15,8 +15,8 @@ namespace AkkaKv.Node;
 /// <item><see cref="ConflictPolicy.Strong"/>.</item>
 /// </list>
 /// <para>Both steps need every member, though not all at once. A member that seems down may only be cut off, and can then acknowledge
-/// writes with W=1 for any key, as its own fallback node. The steps do not wait for moves. They restart the transfers instead, so that the
-/// new owners get what the comparisons have spread.</para>
+/// writes with W=1 for any key, as its own fallback node. The steps do not wait for moves. The owners of a partition that changes compare
+/// it again, and each step restarts the transfers, so that the new owners get what the comparisons have spread.</para>
 /// <para>Strong keys become ordinary in one step, because their replicas are ordered by ballot (<see cref="RegisterCodec"/>). But an
 /// ordinary key ignores intents, so in a ring with transactions, the new rules are first deferred (<see cref="DeferredRules"/>). Once all
 /// members reject new transactions on those keys, the running ones are finished (<see cref="DecisionSweeper"/>).</para>
@@ -66,16 +66,16 @@ internal static class RuleChange
     /// <summary>Advances a pending rule change by one step. Returns null if there is none or the members are not ready.</summary>
     public static RingDocument? Next(RingDocument ring, IMoveProgress progress)
     {
-        var members = ring.Members.Where(member => member.IsPresent).Select(member => member.ReplicaId).ToList();
-        if (IsBlockedByMoves(ring)) return null;
-        var isCompared = members.TrueForAll(member => progress.HasHeldOnlyItsOwn(member, ring.Epoch));
-        var isKnown = members.TrueForAll(member => progress.PersistedBy(member) >= ring.Epoch);
+        if (!PendingPrefixes(ring).Any() || IsBlockedByMoves(ring)) return null;
+        var since = ring.DeferredRules is null ? progress.RulesSince(ring) : ring.Epoch;
+        var isKnown = ring.Members.All(member => !member.IsPresent || progress.PersistedBy(member.ReplicaId) >= since);
         if (ring.DeferredRules is { } deferred)
         {
             var epoch = ring.Epoch + 1;
             return isKnown && deferred.KnownInEpoch == 0 ? ring with { Epoch = epoch, DeferredRules = new(deferred.Rules, epoch) } : null;
         }
 
+        var isCompared = HaveAllCompared(ring, since, progress);
         ImmutableArray<ConflictRule> rules =
         [
             .. ring.ConflictRules.Select(rule => rule.Policy switch
@@ -87,6 +87,16 @@ internal static class RuleChange
         ];
         return rules.SequenceEqual(ring.ConflictRules) ? null : AllChanged(ring with { Epoch = ring.Epoch + 1, ConflictRules = rules });
     }
+
+    /// <summary>
+    /// True if the reports that count toward the pending rules of one ring still count in another. They do not if an owner has left without
+    /// a successor, because it may hold a write that it has yet to hand off.
+    /// </summary>
+    public static bool KeepsReports(RingDocument before, RingDocument after) =>
+        after.Epoch == before.Epoch + 1
+        && !Changes(before, after.ConflictRules).Any()
+        && after.Partitions.Length == before.Partitions.Length
+        && after.Partitions.Zip(before.Partitions).All(pair => pair.First.Owners.Length >= pair.Second.Owners.Length);
 
     /// <summary>What the pending rules are waiting for; null if there are none, or if they only need time.</summary>
     public static string? WhyPending(RingDocument ring, Func<ReplicaId, bool> isReachable)
@@ -118,12 +128,31 @@ internal static class RuleChange
     private static RingDocument AllChanged(RingDocument ring) =>
         ring with { Partitions = [.. ring.Partitions.Select(partition => partition with { ChangedInEpoch = ring.Epoch })] };
 
-    /// <summary>Deferred rules wait for all moves. Others wait only for partitions that have lost too many owners to be compared.</summary>
+    /// <summary>True if each member has reported since an epoch, and since the latest change of the partitions that it holds.</summary>
+    private static bool HaveAllCompared(RingDocument ring, long since, IMoveProgress progress)
+    {
+        var epochs = Enumerable.Repeat(since, ring.Members.Length).ToArray();
+        foreach (var partition in ring.Partitions)
+        {
+            foreach (var holder in partition.Holders) epochs[holder] = Math.Max(epochs[holder], partition.ChangedInEpoch);
+        }
+
+        return ring.Members.Index().Where(member => member.Item.IsPresent)
+            .All(member => progress.HasHeldOnlyItsOwn(member.Item.ReplicaId, epochs[member.Index]));
+    }
+
+    /// <summary>Deferred rules wait for all moves. Others wait only for partitions whose comparisons could miss a write.</summary>
     private static bool IsBlockedByMoves(RingDocument ring)
     {
         var moving = ring.Partitions.Where(partition => partition.Phase != MovePhase.None);
         if (ring.DeferredRules is not null) return moving.Any();
-        return moving.Any(partition => !partition.Survivors.IsEmpty || !HasMajority(partition.Owners) || !HasMajority(partition.Next));
+        return moving.Any(partition => HasLostOwners(partition) || HasUnreadOwners(partition));
+
+        bool HasLostOwners(Partition partition) =>
+            !partition.Survivors.IsEmpty || !HasMajority(partition.Owners) || !HasMajority(partition.Next);
+
+        // An owner that leaves without a successor takes no part in the comparisons, and hands off its records only after the move.
+        bool HasUnreadOwners(Partition partition) => partition.Phase == MovePhase.Moved && partition.Next.Length < partition.Owners.Length;
 
         bool HasMajority(ImmutableArray<int> owners) => 2 * owners.Count(index => ring.Members[index].IsPresent) > owners.Length;
     }
