@@ -76,7 +76,7 @@ internal sealed class Ring
 
         _members = document.Members.ToDictionary(member => member.ReplicaId);
         _present = [.. document.Members.Where(member => member.IsPresent)];
-        MarkTerm = StrayMarks.TermOf(document);
+        MarkTerm = MarkTermOf(document);
         _names = UniqueNames(document.Members);
         _names.Add(VersionActor.Agreement.Replica, "agreed");
         _names.Add(VersionActor.Restore, "restored");
@@ -124,7 +124,7 @@ internal sealed class Ring
     /// <summary>The default W and R.</summary>
     public DefaultQuorums Quorums { get; }
 
-    /// <inheritdoc cref="StrayMarks.TermOf"/>
+    /// <inheritdoc cref="MarkTermOf"/>
     public uint MarkTerm { get; }
 
     /// <summary>The ring epoch.</summary>
@@ -135,6 +135,10 @@ internal sealed class Ring
 
     /// <summary>True while any partition is moving to other owners.</summary>
     public bool IsMoving => Document.Partitions.Any(partition => partition.Phase != MovePhase.None);
+
+    /// <summary>The ring's mark term, which grows whenever a member is lost or removed; 0 while nodes keep no stray marks.</summary>
+    public static uint MarkTermOf(RingDocument ring) =>
+        GatedFeature.LocalPurges.IsEnabledIn(ring) ? 1 + (uint)ring.Members.Count(member => !member.IsPresent) : 0;
 
     public int PartitionOf(Token token) => _shift == 64 ? 0 : (int)(token.Value >> _shift);
 

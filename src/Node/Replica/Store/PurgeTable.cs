@@ -241,7 +241,7 @@ internal sealed class PurgeTable
     /// <param name="self">This node.</param>
     public void UseRing(RingDocument? before, RingDocument after, ReplicaId self)
     {
-        var term = StrayMarks.TermOf(after);
+        var term = Ring.MarkTermOf(after);
         if (term == 0) return;
 
         // A cluster that keeps marks from its first ring has no unmarked copies.

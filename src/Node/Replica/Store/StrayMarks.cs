@@ -24,10 +24,6 @@ internal sealed record StrayMarks(ImmutableArray<StrayMark> Holders, uint Survey
 {
     public static StrayMarks None { get; } = new([], 0);
 
-    /// <summary>The ring's mark term, which grows whenever a member is lost or removed; 0 while nodes keep no marks.</summary>
-    public static uint TermOf(RingDocument ring) =>
-        GatedFeature.LocalPurges.IsEnabledIn(ring) ? 1 + (uint)ring.Members.Count(member => !member.IsPresent) : 0;
-
     /// <summary>True if the holder has a mark that covers the records read under a purge number.</summary>
     public bool Covers(ReplicaId holder, ulong purgeNumber)
     {
