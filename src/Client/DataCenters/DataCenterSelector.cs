@@ -20,6 +20,7 @@ internal sealed class DataCenterSelector(ClientSettings settings, IReadOnlyList<
 
     /// <summary>The attempts to move on from the current data center, by target.</summary>
     private readonly Dictionary<string, Failback> _failbacks = [];
+    private readonly PollSample _polled = new();
     private WriteTrail _trail = new();
     private HomeDataCenter _home = new(settings.DataCenter, configured);
     private NodeLink[] _links = [];
@@ -63,6 +64,7 @@ internal sealed class DataCenterSelector(ClientSettings settings, IReadOnlyList<
     public void Update(NodeLink[] links, ClientOwners? owners, long now)
     {
         _links = links;
+        _polled.Use(links);
         _candidates = owners?.DataCenters ?? [.. configured.Select(link => link.DataCenter).OfType<string>().Distinct()];
         IsActive = _candidates.Count > 0 && owners is not { SpansDataCenters: false };
         _home.Update(fallback: _candidates.Count > 0 ? _candidates[0] : null);
@@ -92,11 +94,12 @@ internal sealed class DataCenterSelector(ClientSettings settings, IReadOnlyList<
             return;
         }
 
+        _polled.Refresh();
         RecordWatermarks(now);
         CheckFailover(now);
         if (_current != _home.Name) CheckFailback(now);
         if (_current == _home.Name && Array.TrueForAll(_links, Includes)) return;
-        foreach (var link in _links) link.Poll.SendIfDue(_current!, _trail.EarlierDataCenters, isUrgent: false, _pollInterval, now);
+        foreach (var link in _polled.Links) link.Poll.SendIfDue(_current!, _trail.EarlierDataCenters, isUrgent: false, _pollInterval, now);
     }
 
     private void CheckHomeExists(bool areAllKnown)
@@ -117,7 +120,7 @@ internal sealed class DataCenterSelector(ClientSettings settings, IReadOnlyList<
 
     private void RecordWatermarks(long now)
     {
-        foreach (var link in _links)
+        foreach (var link in _polled.Links)
         {
             if (link.DataCenter is { } name && link.Poll.CaughtUpThrough(now - _arrivedAt) is { } time) _trail.RecordWatermark(name, time);
         }
@@ -212,8 +215,9 @@ internal sealed class DataCenterSelector(ClientSettings settings, IReadOnlyList<
 
     private bool IsAvailable(string dataCenter) => ServingLinksIn(dataCenter).Any();
 
-    private IEnumerable<NodeLink> ServingLinksIn(string dataCenter) =>
-        _candidates.Contains(dataCenter) ? _links.Where(link => link.DataCenter == dataCenter && link.IsOpen && link.Poll.IsServing) : [];
+    private IEnumerable<NodeLink> ServingLinksIn(string dataCenter) => _candidates.Contains(dataCenter)
+        ? _polled.Links.Where(link => link.DataCenter == dataCenter && link.IsOpen && link.Poll.IsServing)
+        : [];
 
     private void MoveTo(string? dataCenter, long now)
     {

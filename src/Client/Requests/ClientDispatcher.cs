@@ -125,7 +125,7 @@ internal sealed class ClientDispatcher
         link.OnReceived(Now);
         _silence.Heard(link);
         if (frame.NeedsAck) _port.Send(link, new LaneAck(frame.Session, frame.Sequence));
-        if (frame.RingEpoch > Links.RingEpoch) Links.QueryRing(link, Now);
+        if (frame.RingEpoch > Links.RingEpoch) Links.OnNewerRing(link, isIdle: !HasRequestsInFlight, Now);
         foreach (var item in messages) HandleResponse(link, item);
     }
 
@@ -273,7 +273,7 @@ internal sealed class ClientDispatcher
             reply = new NotReady(e.Message);
         }
 
-        if (item.Number == ClusterLinks.RingQueryNumber) Links.RingReceived(reply, Now);
+        if (item.Number == ClusterLinks.RingQueryNumber) Links.RingReceived(reply, Now, item.Body.Length);
         else if (item.Number == DataCenterPoll.QueryNumber) link.Poll.Received(reply);
         else if (_pending.TryGetValue(item.Number, out var request)) HandleReply(link, request, reply);
         else if (ClientWatches.IsWatchNumber(item.Number)) Watches.Received(link, item.Number, reply);

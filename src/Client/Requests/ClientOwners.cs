@@ -8,6 +8,7 @@ namespace AkkaKv.Protocol;
 internal sealed class ClientOwners
 {
     private readonly LaneLink[][] _owners;
+    private readonly (ClientRingMember Member, LaneLink? Link)[] _members;
     private readonly int _shift;
 
     /// <summary>Throws <see cref="ArgumentException"/> if the ring is inconsistent.</summary>
@@ -19,12 +20,14 @@ internal sealed class ClientOwners
             throw new ArgumentException("The number of partitions is not a power of two.", nameof(ring));
         if (ring.Partitions.Any(partition => partition.Owners.Any(index => (uint)index >= (uint)ring.Members.Length)))
             throw new ArgumentException("A partition has an owner that is not a member.", nameof(ring));
-        Epoch = ring.Epoch;
+        Ring = ring;
         _shift = 64 - BitOperations.Log2((uint)ring.Partitions.Length);
         var links = new LaneLink?[ring.Members.Length];
         _owners = [.. ring.Partitions.Select(partition => partition.Owners.Select(LinkOf).OfType<LaneLink>().ToArray())];
         IsPartial = ring.Partitions.Where((partition, index) => partition.Owners.Length > _owners[index].Length).Any();
-        var names = ring.Partitions.SelectMany(partition => partition.Owners).Distinct().Select(DataCenterOf).Distinct().ToList();
+        var indexes = ring.Partitions.SelectMany(partition => partition.Owners).Distinct().ToList();
+        _members = [.. indexes.Select(index => (ring.Members[index], links[index]))];
+        var names = indexes.Select(DataCenterOf).Distinct().ToList();
         SpansDataCenters = names.Count > 1;
         WriteQuorum = SpansDataCenters || IsPartial ? 0 : ring.WriteQuorum;
         DataCenters = SpansDataCenters ? [.. names.Where(name => ReplicasIn(name) > 0).OrderByDescending(ReplicasIn)] : names;
@@ -40,7 +43,13 @@ internal sealed class ClientOwners
     /// <summary>True if some owners are missing because their address is unknown.</summary>
     public bool IsPartial { get; }
 
-    public long Epoch { get; }
+    public ClientRing Ring { get; }
+
+    public long Epoch => Ring.Epoch;
+
+    /// <summary>The owners whose address is unknown, or whose lane is closed.</summary>
+    public IEnumerable<UnreachableOwner> Unreachable => _members.Where(owner => owner.Link is not { IsOpen: true })
+        .Select(owner => new UnreachableOwner(owner.Member.Replica, owner.Member.LanePort));
 
     public bool SpansDataCenters { get; }
 

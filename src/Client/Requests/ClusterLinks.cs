@@ -20,8 +20,13 @@ internal sealed class ClusterLinks
     /// <summary>How often the addresses are refreshed when no lane can be reached at all.</summary>
     private const int HttpRingRefreshMilliseconds = 30_000;
 
+    private const long IdleDownloadBytesPerSecond = 500;
+
     /// <summary>Request numbers count up from 1, so they never reach this one.</summary>
     public const ulong RingQueryNumber = ulong.MaxValue;
+
+    /// <summary>How often the client asks for the lane ports of owners that it cannot reach.</summary>
+    private static readonly Backoff RefreshBackoff = new(RingQueryMilliseconds, 8000);
 
     private readonly ClientSettings _settings;
     private readonly IClientPort _port;
@@ -36,12 +41,18 @@ internal sealed class ClusterLinks
     private bool _allowsDirectConnections = true;
     private long _ringQueriedAt = long.MinValue / 2;
     private bool _isRingQueryPending;
+
+    /// <summary>How often the addresses have been refreshed since a lane last closed, or since the ring changed.</summary>
+    private int _refreshes;
+
+    /// <summary>Before this time, an idle client does not download another ring.</summary>
+    private long _idleDownloadAt;
     private long? _disconnectedAt;
 
     /// <param name="contacts">HTTP URLs, or host:port for <see cref="IClientPort.Hello"/>.</param>
     /// <param name="settings">Timeouts and limits.</param>
     /// <param name="port">Performs the I/O.</param>
-    /// <param name="random">Generates session numbers.</param>
+    /// <param name="random">Generates session numbers, and chooses the nodes to ask for addresses.</param>
     /// <param name="closed">Called when a link has closed, with the numbers of the requests that it has dropped unsent.</param>
     /// <param name="hasWritesInFlight">See <see cref="Failback"/>.</param>
     public ClusterLinks(
@@ -166,7 +177,8 @@ internal sealed class ClusterLinks
         {
             // A contact that owns nothing, or is another address of an owner.
             var isSpare = !_ownerLinks.Contains(lane) && IsReplacedBy(_ownerLinks, lane);
-            if (lane.IsOpen && (lane.LastReceivedAt < silentSince || (isSpare && lane.RequestsInFlight == 0))) Close(lane, now);
+            if (lane.IsOpen && lane.IsSilentSince(silentSince)) CloseSilent(lane, now);
+            if (lane.IsOpen && isSpare && lane.RequestsInFlight == 0) Close(lane, now);
             if (!isSpare && lane.IsReconnectDue(now, hasOpenEndpoint)) Connect(lane, now);
         }
 
@@ -245,6 +257,7 @@ internal sealed class ClusterLinks
             {
                 lane.Open(now, connection);
                 lane.AcceptsLargeTransactions = node.Features.Contains(NodeFeature.Version030);
+                lane.MayIdle = node.Features.Contains(NodeFeature.IdleClientLanes);
                 lane.Poll.IsSupported = node.Features.Contains(NodeFeature.Version040);
                 if (welcome.DataCenter.Length > 0) lane.DataCenter = welcome.DataCenter;
                 DataCenters.Update(All, _owners, now);
@@ -283,20 +296,46 @@ internal sealed class ClusterLinks
         return null;
     }
 
+    /// <summary>A node has reported a newer ring. An outdated one is safe, so an idle client limits its downloads.</summary>
+    public void OnNewerRing(NodeLink link, bool isIdle, long now)
+    {
+        if (!isIdle || now >= _idleDownloadAt) QueryRing(link, now);
+    }
+
     public void QueryRing(NodeLink link, long now)
     {
         if (!_allowsDirectConnections || (_isRingQueryPending && now - _ringQueriedAt < RingQueryMilliseconds)) return;
         // The response to a batch could arrive after the client has chosen another cluster.
         if (_cluster.IsTentative && link is HttpLink) return;
-        var query = new ClientRingQuery();
+        var query = new ClientRingQuery { KnownEpoch = RingEpoch, Unreachable = [.. _owners?.Unreachable ?? []] };
         if (link.TryEnqueue(RingQueryNumber, ProtocolCodec.KindOf(query), ProtocolCodec.Encode(query), now + RingQueryMilliseconds, now))
             (_isRingQueryPending, _ringQueriedAt) = (true, now);
     }
 
     /// <summary>Accepts a ring of the current epoch too, because lane ports change without a new epoch.</summary>
-    public void RingReceived(ClientReply reply, long now)
+    public void RingReceived(ClientReply reply, long now, int bytes = 0)
     {
         if (!_allowsDirectConnections || reply is not ClientRing ring || ring.Epoch < RingEpoch) return;
+        if (!ring.HasOnlyLanePorts)
+        {
+            _idleDownloadAt = now + (bytes * 1000L / IdleDownloadBytesPerSecond);
+            if (ring.Epoch > RingEpoch) _refreshes = 0;
+            UseRing(ring, now);
+        }
+        else if (ring.Epoch == _owners?.Epoch)
+        {
+            _isRingQueryPending = false;
+            if (!ring.Members.IsEmpty) UseRing(_owners.Ring.WithLanePortsOf(ring), now);
+        }
+    }
+
+    public void CloseAll(long now)
+    {
+        foreach (var lane in _lanes.Values) lane.Close(now);
+    }
+
+    private void UseRing(ClientRing ring, long now)
+    {
         try
         {
             _owners = new ClientOwners(ring, LaneToMember);
@@ -313,20 +352,23 @@ internal sealed class ClusterLinks
         ConfirmCluster(now);
     }
 
-    public void CloseAll(long now)
-    {
-        foreach (var lane in _lanes.Values) lane.Close(now);
-    }
-
     /// <summary>An owner that cannot be reached may have restarted on another port, which the other nodes know.</summary>
     private void RefreshAddresses(long now)
     {
         if (_endpoints.Length == 0 && _owners is { IsPartial: false }) return;
         var isIncomplete = _owners is not { IsPartial: false } || _ownerLinks.Any(link => !link.IsOpen);
-        if (isIncomplete && All.FirstOrDefault(link => link.IsOpen) is { } open
-            && now - _ringQueriedAt > (open is LaneLink ? RingQueryMilliseconds : HttpRingRefreshMilliseconds))
+        var interval = _owners is null ? RingQueryMilliseconds : RefreshBackoff.Milliseconds(_refreshes);
+        if (!isIncomplete || now - _ringQueriedAt <= interval) return;
+
+        // A random node, so that the clients share the load, and a node that lacks the address does not block the refresh.
+        if (OpenLanes.ToList() is { Count: > 0 } lanes)
         {
-            QueryRing(open, now);
+            _refreshes++;
+            QueryRing(lanes[_random.Next(lanes.Count)], now);
+        }
+        else if (now - _ringQueriedAt > HttpRingRefreshMilliseconds && Array.Find(_endpoints, link => link.IsOpen) is { } endpoint)
+        {
+            QueryRing(endpoint, now);
         }
     }
 
@@ -402,13 +444,23 @@ internal sealed class ClusterLinks
     }
 
     /// <summary>A contact may lead the client to another cluster, so its hello names only a configured one.</summary>
-    private LaneHello HelloOf(LaneLink lane) =>
-        new(ExpectedAt(lane) ?? Guid.Empty, default, "client", lane.Session, 0, 0) { Features = [NodeFeature.MergedRecords] };
+    private LaneHello HelloOf(LaneLink lane) => new(ExpectedAt(lane) ?? Guid.Empty, default, "client", lane.Session, 0, 0)
+    {
+        Features = [NodeFeature.MergedRecords, NodeFeature.IdleClientLanes],
+    };
 
     private Guid? ExpectedAt(LaneLink lane) => _cluster.IsConfigured(lane) ? _settings.ClusterId : ClusterId;
 
+    /// <summary>The node's rack or data center may have failed with it, which idle lanes would not notice for a long time.</summary>
+    private void CloseSilent(LaneLink lane, long now)
+    {
+        Close(lane, now);
+        foreach (var neighbor in OpenLanes.Where(open => AreNeighbors(lane, open))) neighbor.Wake(now);
+    }
+
     private void Close(LaneLink lane, long now)
     {
+        _refreshes = 0;
         _closed(lane, lane.Close(now));
         // The endpoints were idle while lanes carried the requests, so their health is unknown.
         foreach (var link in _endpoints.Where(link => AreNeighbors(lane, link) && !IsReplacedBy(_lanes.Values, link))) Close(link);

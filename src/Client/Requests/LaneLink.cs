@@ -1,8 +1,15 @@
 namespace AkkaKv.Protocol;
 
 /// <summary>The client's end of a direct connection to one node.</summary>
+/// <remarks>
+/// A lane sends heartbeats twice a second, and closes if the node is silent. In a large cluster, a lane that waits for nothing is idle
+/// instead (<see cref="MayIdle"/>): it sends only a rare keep-alive, and silence counts from the first frame that is left unanswered.
+/// </remarks>
 internal sealed class LaneLink(string address, LaneSettings settings) : NodeLink(address, new LinkWindow(int.MaxValue, int.MaxValue))
 {
+    /// <summary>How often an idle lane sends a heartbeat. Nodes rely on this value to recognize a client that is gone.</summary>
+    public const int KeepAliveMilliseconds = 20_000;
+
     private const int HeartbeatMilliseconds = 500;
 
     private static readonly Backoff ReconnectBackoff = new(500, 4000);
@@ -18,6 +25,9 @@ internal sealed class LaneLink(string address, LaneSettings settings) : NodeLink
     /// <summary>The frame whose acknowledgment answers the outstanding probe; 0 if there is none.</summary>
     private ulong _probeSequence;
 
+    /// <summary>Since when the lane has waited for any message from the node; null if it does not.</summary>
+    private long? _waitingSince;
+
     public LaneOutbox Outbox { get; } = new(settings);
 
     public LaneInbox Inbox { get; } = new();
@@ -31,6 +41,12 @@ internal sealed class LaneLink(string address, LaneSettings settings) : NodeLink
     /// <summary>False for a node before 0.3.0, which may drop a large transaction without a response.</summary>
     public bool AcceptsLargeTransactions { get; set; }
 
+    /// <summary>True if the node has granted <see cref="NodeFeature.IdleClientLanes"/>.</summary>
+    public bool MayIdle { get; set; }
+
+    /// <summary>How many watches use the lane. They keep it from becoming idle.</summary>
+    public int Watches { get; set; }
+
     public long LastSent { get; set; }
 
     public override bool IsOpen => Outbox.IsOpen;
@@ -42,6 +58,18 @@ internal sealed class LaneLink(string address, LaneSettings settings) : NodeLink
 
     /// <summary>True if the first connection attempt began after the given time, and has no result yet.</summary>
     public bool IsConnectingSince(long time) => !_hasOpened && _reconnects == 0 && Error is null && _attemptedAt > time;
+
+    /// <summary>True if the lane has expected a message since before the given time, and none has arrived.</summary>
+    public bool IsSilentSince(long time) => MayIdle ? _waitingSince < time : LastReceivedAt < time;
+
+    /// <summary>Makes an idle lane check that its node still responds.</summary>
+    public void Wake(long now) => _waitingSince ??= now;
+
+    public override void OnReceived(long now)
+    {
+        base.OnReceived(now);
+        _waitingSince = null;
+    }
 
     /// <summary>Starts a connection attempt. Each further attempt doubles the delay before the next.</summary>
     public void BeginConnect(ulong session, long now)
@@ -55,6 +83,7 @@ internal sealed class LaneLink(string address, LaneSettings settings) : NodeLink
         (Connection, Error, _hasOpened) = (connection, null, true);
         (LastReceivedAt, LastSent, AvoidUntil, _reconnects) = (now, now, 0, 0);
         (_isProbeDue, _probeSequence) = (false, 0);
+        _waitingSince = null;
         Outbox.Open(Session);
         Inbox.Open(Session);
     }
@@ -67,6 +96,7 @@ internal sealed class LaneLink(string address, LaneSettings settings) : NodeLink
         while ((Outbox.BorrowNextFrame(now, ringEpoch, default, now) ?? DueHeartbeat(ringEpoch, now)) is { } frame)
         {
             LastSent = now;
+            _waitingSince ??= now;
             port.Send(this, frame);
         }
     }
@@ -94,7 +124,9 @@ internal sealed class LaneLink(string address, LaneSettings settings) : NodeLink
 
     private LaneFrame? DueHeartbeat(long ringEpoch, long now)
     {
-        if (!IsOpen || !(_isProbeDue || now - LastSent > HeartbeatMilliseconds)) return null;
+        var isIdle = MayIdle && RequestsInFlight == 0 && Watches == 0 && _waitingSince is null;
+        var interval = isIdle ? KeepAliveMilliseconds : HeartbeatMilliseconds;
+        if (!IsOpen || !(_isProbeDue || now - LastSent > interval)) return null;
         var heartbeat = Outbox.Heartbeat(ringEpoch, default) with { PhysicalMilliseconds = now };
         if (_isProbeDue) (_isProbeDue, _probeSequence) = (false, heartbeat.Sequence);
         return heartbeat;

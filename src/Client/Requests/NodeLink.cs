@@ -51,7 +51,7 @@ internal abstract class NodeLink(string address, LinkWindow window)
 
     public static bool IsUrl(string address) => address.Contains("://", StringComparison.Ordinal);
 
-    public void OnReceived(long now)
+    public virtual void OnReceived(long now)
     {
         LastReceivedAt = now;
         LastResponseAt = now;

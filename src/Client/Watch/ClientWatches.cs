@@ -50,7 +50,7 @@ internal sealed class ClientWatches(ClusterLinks links)
     public void Cancel(PendingWatch watch)
     {
         watch.HasEnded = true;
-        if (_onLanes.Remove(watch.Number)) Send(watch, MessageKind.CancelWatch, []);
+        if (Remove(watch)) Send(watch, MessageKind.CancelWatch, []);
     }
 
     public void Received(NodeLink link, ulong number, ClientReply reply)
@@ -67,7 +67,7 @@ internal sealed class ClientWatches(ClusterLinks links)
         _unsent.Remove(lane);
         foreach (var watch in _onLanes.Values.Where(watch => watch.Link == lane).ToList())
         {
-            _onLanes.Remove(watch.Number);
+            Remove(watch);
             Fail(watch, $"the connection to {lane.Address} was lost");
         }
     }
@@ -122,6 +122,7 @@ internal sealed class ClientWatches(ClusterLinks links)
             case LaneLink lane:
                 (watch.Link, watch.Number, watch.IsReplyDue) = (lane, ++_lastNumber, true);
                 _onLanes.Add(watch.Number, watch);
+                lane.Watches++;
                 Send(watch, MessageKind.WatchKeys, watch.Body);
                 return true;
             case HttpLink endpoint:
@@ -135,6 +136,14 @@ internal sealed class ClientWatches(ClusterLinks links)
             default:
                 return false;
         }
+    }
+
+    /// <summary>Returns false if the watch was not on a lane.</summary>
+    private bool Remove(PendingWatch watch)
+    {
+        if (!_onLanes.Remove(watch.Number)) return false;
+        ((LaneLink)watch.Link!).Watches--;
+        return true;
     }
 
     private void Send(PendingWatch watch, MessageKind kind, byte[] body)

@@ -128,6 +128,15 @@ public enum NodeFeature
     DelegatedHints = 44,
 
     /// <summary>
+    /// A client's lane may be silent while it has nothing in flight. A client asks for this feature in its hello, and a node of a large
+    /// cluster grants it in its welcome. No ring requires it.
+    /// </summary>
+    IdleClientLanes = 49,
+
+    /// <summary>A node accepts hashes and deltas in place of whole rings. No ring requires this feature.</summary>
+    RingDeltas = 50,
+
+    /// <summary>
     /// The stored formats of version 0.3.0. The ring requires this feature once the upgrade is finalized. Values from 100 are reserved for
     /// such levels.
     /// </summary>

@@ -3,6 +3,21 @@ namespace AkkaKv.Protocol;
 /// <summary>Converts the client's view of a ring to and from its wire type.</summary>
 internal static class ClientRingCodec
 {
+    public static Wire.ClientRingQuery ToWire(ClientRingQuery query) => new()
+    {
+        KnownEpoch = (ulong)query.KnownEpoch,
+        Unreachable =
+        {
+            query.Unreachable.Select(owner => new Wire.UnreachableOwner { Replica = owner.Replica.Value, LanePort = (uint)owner.LanePort }),
+        },
+    };
+
+    public static ClientRingQuery FromWire(Wire.ClientRingQuery wire) => new()
+    {
+        KnownEpoch = (long)wire.KnownEpoch,
+        Unreachable = [.. wire.Unreachable.Select(owner => new UnreachableOwner(new ReplicaId(owner.Replica), (int)owner.LanePort))],
+    };
+
     public static Wire.ClientRing ToWire(ClientRing ring)
     {
         var wire = new Wire.ClientRing { Epoch = (ulong)ring.Epoch, WriteQuorum = (uint)ring.WriteQuorum };

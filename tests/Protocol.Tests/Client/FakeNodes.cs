@@ -38,6 +38,9 @@ internal sealed class FakeNodes : IClientPort
     /// <summary>Hellos that have no response yet.</summary>
     public Dictionary<string, LaneHello> Hellos { get; } = [];
 
+    /// <summary>The nodes that have been asked for an acknowledgment, until the test clears them.</summary>
+    public HashSet<string> AckRequests { get; } = [];
+
     /// <summary>The credentials that each node has received.</summary>
     public Dictionary<string, string> Logins { get; } = [];
 
@@ -146,7 +149,7 @@ internal sealed class FakeNodes : IClientPort
     {
         var (_, _, outbox) = _lanes[sent.Node];
         Assert.True(outbox.TryEnqueue(sent.Number, ProtocolCodec.KindOf(reply), ProtocolCodec.Encode(reply), long.MaxValue));
-        Do(() => Dispatcher.Received(outbox.NextFrame(0, Epoch, default)!));
+        while (outbox.NextFrame(0, Epoch, default) is { } frame) Do(() => Dispatcher.Received(frame));
     }
 
     public void RespondToProbe(EndpointInfo? info = null) =>
@@ -224,6 +227,7 @@ internal sealed class FakeNodes : IClientPort
     {
         if (message is LaneHello hello) Logins[link.Address] = hello.Credentials;
         if (message is not LaneFrame frame) return;
+        if (frame.NeedsAck) AckRequests.Add(link.Address);
         _lanes[link.Address].Inbox.Accept(frame.ToOwned(), out var items);
         foreach (var item in items) _sent.Add(new SentRequest(link.Address, item.Number, ProtocolCodec.Decode(item.Kind, item.Body)));
         _lanes[link.Address].Outbox.Acknowledge(frame.Session, ulong.MaxValue);

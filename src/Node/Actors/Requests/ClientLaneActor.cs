@@ -7,7 +7,8 @@ namespace AkkaKv.Node;
 
 /// <summary>
 /// One client's lane. It checks the client's requests, passes them to the coordinators or the router, returns the responses, and serves the
-/// ring. It stops when the client has been silent for <c>akkakv.lanes.silence-limit</c>.
+/// ring. It stops when the client has been silent for <c>akkakv.lanes.silence-limit</c>, or for longer in a large cluster, where a client's
+/// unused lanes are idle (<see cref="NodeFeature.IdleClientLanes"/>).
 /// </summary>
 /// <remarks>
 /// <para>A request that this node coordinates skips the router (<see cref="RequestEntry"/>).</para>
@@ -30,6 +31,10 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
 {
     private const long WarningMilliseconds = 10_000;
 
+    /// <summary>The features that clients need to know about.</summary>
+    private static readonly NodeFeature[] ClientFeatures =
+        [NodeFeature.AccessControl, NodeFeature.Version030, NodeFeature.Version040, NodeFeature.Version050];
+
     private readonly NodeContext _node;
     private readonly NodeDisk _disk;
     private readonly PeerTable _peers;
@@ -42,6 +47,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
 
     /// <summary>The cluster that the client's hello has named; empty for any.</summary>
     private readonly Guid _expectedCluster;
+    private readonly bool _mayIdle;
     private readonly LaneOutbox _outbox;
     private readonly LaneInbox _inbox;
     private readonly LaneUploads _uploads;
@@ -102,6 +108,8 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
         _client = client;
         _session = hello.Session;
         _expectedCluster = hello.ClusterId;
+        _mayIdle = hello.Features.Contains(NodeFeature.IdleClientLanes)
+            && node.Ring?.Members.Count() > node.Settings.Liveness.FullMeshLimit;
         _outbox = new LaneOutbox(node.Settings.Lanes);
         _outbox.Open(_session, hello.Features);
         _uploads = new LaneUploads(traffic.Memory);
@@ -125,7 +133,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
             _node.Ring?.Document.ClusterId ?? Guid.Empty, _node.Self, _node.Settings.Name, _session, RingEpoch, _disk.Directory.Starts)
         {
             LanePort = _peers.Addresses.LanePortOf(_node.Self),
-            Features = [NodeFeature.AccessControl, NodeFeature.Version030, NodeFeature.Version040, NodeFeature.Version050],
+            Features = _mayIdle ? [.. ClientFeatures, NodeFeature.IdleClientLanes] : [.. ClientFeatures],
         })
     {
         DataCenter = _node.Ring?.DataCenterOf(_node.Self) ?? "",
@@ -320,7 +328,8 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
         else if (_expectedCluster != Guid.Empty && _expectedCluster != ring.Document.ClusterId)
             Reject(item.Number, new NotReady($"it belongs to the cluster {ring.Document.ClusterId}, not {_expectedCluster}"));
         else if (_login.Check(request) is { } denial) Deny(item.Number, request, denial);
-        else if (request is ClientRingQuery) SendResponse(item.Number, ClientRing.Of(ring.Document, _peers.Addresses.LanePortOf));
+        else if (request is ClientRingQuery known)
+            SendResponse(item.Number, known.ResponseFrom(ring.Document, _peers.Addresses.LanePortOf));
         else if (request is DataCenterQuery query) SendResponse(item.Number, _peers.Lag.StatusFor(query));
         else if (request is WatchKeys watch) StartWatch(item, watch);
         else Admit(item, request);
@@ -482,7 +491,8 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
         _requests?.Sweep();
         // If this lane has no requests in flight, nothing else notices that the node has capacity again.
         Acknowledge();
-        if (Now - _lastReceivedAt > _node.Settings.LaneSilence.TotalMilliseconds || _uploads.IsStalled(Now)) Context.Stop(Self);
+        var silenceLimit = _node.Settings.LaneSilence.TotalMilliseconds + (_mayIdle ? 2 * LaneLink.KeepAliveMilliseconds : 0);
+        if (Now - _lastReceivedAt > silenceLimit || _uploads.IsStalled(Now)) Context.Stop(Self);
         else StopIfUnverifiable();
     }
 

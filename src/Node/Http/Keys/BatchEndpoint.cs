@@ -136,7 +136,7 @@ internal static class BatchEndpoint
                 await sender.SendAsync(large with { Memory = memory }, large.Timeout ?? timeout).ConfigureAwait(false),
             ClientRequest or ListKeys or Scan or Transact =>
                 await sender.SendAsync(MessageGate.Within(message, timeout), timeout).ConfigureAwait(false),
-            ClientRingQuery => ClientRing.Of(ring, node.Peers.Addresses.LanePortOf),
+            ClientRingQuery query => query.ResponseFrom(ring, node.Peers.Addresses.LanePortOf),
             DataCenterQuery query => node.Peers.Lag.StatusFor(query),
             WatchKeys => new BadRequest("A watch must be the only request in its batch."),
             _ => new BadRequest($"A batch cannot contain a message of kind {item.Kind}."),
