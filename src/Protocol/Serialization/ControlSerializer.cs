@@ -36,6 +36,8 @@ public sealed class ControlSerializer : Serializer
         typeof(NodeReportQuery), typeof(NodeReport),
         typeof(CompactionQuery),
         typeof(DiagnosticQuery),
+        typeof(RingVersion), typeof(RingNotice), typeof(RingFetch), typeof(RingDecidedHash),
+        typeof(EpochAcceptDelta), typeof(EpochPromiseDelta), typeof(DeltaRejected),
     ];
 
     private static readonly ControlShape Shape = new(KnownTypes);

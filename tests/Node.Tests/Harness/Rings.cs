@@ -13,6 +13,20 @@ internal static class Rings
         return RingFounding.Found(cards, NodeSettings.FromHocon("akkakv { node.name = n1, cluster.partitions = 16 }").Cluster);
     }
 
+    /// <summary>A finalized ring with three racks and three replicas in each data center, and with scattered replica IDs.</summary>
+    public static RingDocument Large(int nodes, int dataCenters = 1, int partitions = 16)
+    {
+        var random = new Random(1);
+        var cards = Enumerable.Range(1, nodes).Select(node => CardOf(node) with
+        {
+            Replica = (ulong)random.NextInt64(1000, long.MaxValue),
+            DataCenter = $"dc{node % dataCenters}",
+            Rack = $"r{node / dataCenters % 3}",
+        }).ToList();
+        var settings = NodeSettings.FromHocon($"akkakv {{ node.name = n1, cluster.partitions = {partitions} }}");
+        return RingFounding.Found(cards, settings.Cluster).Needing(NodeFeature.Version050);
+    }
+
     /// <summary>A node whose name and replica ID are derived from its number.</summary>
     public static MemberCard CardOf(int node) =>
         new(string.Create(CultureInfo.InvariantCulture, $"n{node}"), (ulong)node, "127.0.0.1", 4052 + node, "dc1", "r1", 1);

@@ -124,6 +124,7 @@ internal static class Samples
         ["failure-stale-write-v1"] = new StaleWrite(0x0123_4567_89AB_CDEF),
         ["failure-lease-held-v1"] = new LeaseHeld("web/7", TimeSpan.FromMilliseconds(12_500)),
         ["client-ring-query-v1"] = new ClientRingQuery(),
+        ["client-ring-query-known-v1"] = new ClientRingQuery { KnownEpoch = 3, Unreachable = [new UnreachableOwner(Replica, 8201)] },
         ["client-ring-v1"] = new ClientRing(
             3,
             [new ClientRingMember(Replica, "10.0.0.1", 8101, "dc1"), new ClientRingMember(new ReplicaId(2), "10.0.0.2", 8102, "dc2")],
@@ -340,6 +341,12 @@ internal static class Samples
         ["load-report-v1"] = new LoadReport(8, 1234, 5678, 1_000_000, 2_000_000),
         ["node-report-query-v1"] = new NodeReportQuery(WithHistory: true),
         ["node-report-v1"] = new NodeReport(8, "{}"u8.ToArray()),
+        ["ring-notice-v1"] = new RingNotice(Card, new RingVersion([1, 2], 5, [3, 4]), [5, 6]),
+        ["ring-fetch-v1"] = new RingFetch([3, 4]),
+        ["ring-decided-hash-v1"] = new RingDecidedHash(new RingVersion([1, 2], 5, [3, 4])),
+        ["epoch-accept-delta-v1"] = new EpochAcceptDelta(5, new Ballot(3, 9), [1, 2, 3]),
+        ["epoch-promise-delta-v1"] = new EpochPromiseDelta(5, new RingPromise(new Ballot(3, 9), 8, new Ballot(2, 8), [1, 2, 3])),
+        ["delta-rejected-v1"] = new DeltaRejected(5, new Ballot(3, 9)),
         ["diagnostic-query-v1"] = new DiagnosticQuery("clients", "50"u8.ToArray()),
         ["compaction-query-v1"] = new CompactionQuery(Run: 3),
     };

@@ -6,7 +6,7 @@ namespace AkkaKv.Simulation.Tests;
 
 /// <summary>
 /// Decides a sequence of rings with the real <see cref="EpochVote"/> and <see cref="EpochProposer"/>, under reordered, duplicated and lost
-/// messages, crashes at any point, and changing membership.
+/// messages, crashes at any point, and changing membership. In some runs, most members exchange deltas (<see cref="DeltaVotes"/>).
 /// </summary>
 public sealed class EpochDecisionTests
 {
@@ -30,6 +30,7 @@ public sealed class EpochDecisionTests
     [Theory]
     [InlineData(nameof(Bug.VoteNotDurable))]
     [InlineData(nameof(Bug.VotersOfTheOwnRing))]
+    [InlineData(nameof(Bug.HashNotCompared))]
     [Soak("ordinary-seeds")]
     public void Planted_bug_should_be_found(string bug) => Assert.Throws<SimulationFault>(() =>
     {
@@ -97,6 +98,9 @@ public sealed class EpochDecisionTests
 
         /// <summary>A member votes on an epoch without having the previous ring.</summary>
         VotersOfTheOwnRing,
+
+        /// <summary>A member that is told the hash of the decided ring uses whichever ring it has accepted.</summary>
+        HashNotCompared,
     }
 
     private sealed class Everything : IMoveProgress
@@ -117,12 +121,15 @@ public sealed class EpochDecisionTests
         private readonly Bug _bug;
         private readonly List<(int To, int From, IControlMessage Message)> _messages = [];
         private readonly Member[] _members;
+        private readonly List<byte[]> _proposed = [];
+        private readonly bool _usesDeltas;
         private int _named;
 
         public Run(int seed, Bug bug = Bug.None)
         {
             _chance = new Chance(seed);
             _bug = bug;
+            _usesDeltas = bug == Bug.HashNotCompared || (bug == Bug.None && seed % 4 == 0);
             var ring = RingOf(Nodes);
             _members = [.. Enumerable.Range(1, Nodes).Select(id => new Member(new ReplicaId((ulong)id), ring))];
         }
@@ -166,6 +173,7 @@ public sealed class EpochDecisionTests
             member.Round = Math.Max(member.Round, member.Vote.Epoch == wished.Epoch ? member.Vote.Acceptor.Promised.Round : 0) + 1;
             member.Attempt = new EpochProposer(member.Ring, RingCodec.Encode(wished), new Ballot(member.Round, (ulong)node + 1));
             member.Replaced = member.Ring;
+            _proposed.Add(RingCodec.Encode(wished));
             // The proposer votes first and persists its vote before any other node sees the ballot.
             if (member.Vote.Handle(member.Attempt.Begin(), member.Ring, out _) is { } own) _messages.Add((node, node, own));
             member.Keep();
@@ -174,9 +182,15 @@ public sealed class EpochDecisionTests
 
         private void Tell(int node, IControlMessage message)
         {
+            var shortened = AcceptsDeltas(new ReplicaId((ulong)node + 1))
+                ? DeltaVotes.Shorten(message, _members[node].Attempt!.Replaced)
+                : message;
             foreach (var voter in _members[node].Replaced!.Members.Where(voter => voter.IsPresent && voter.ReplicaId.Value != (ulong)node + 1))
-                _messages.Add(((int)voter.ReplicaId.Value - 1, node, message));
+                _messages.Add(((int)voter.ReplicaId.Value - 1, node, AcceptsDeltas(voter.ReplicaId) ? shortened : message));
         }
+
+        /// <summary>The last member runs an earlier release.</summary>
+        private bool AcceptsDeltas(ReplicaId member) => _usesDeltas && member.Value != Nodes;
 
         private void Deliver(int place)
         {
@@ -186,16 +200,41 @@ public sealed class EpochDecisionTests
             var member = _members[to];
             switch (message)
             {
-                case EpochPrepare or EpochAccept:
+                case EpochAcceptDelta delta when _chance.Of(0.1):
+                    // The voter cannot apply the delta.
+                    Vote(to, from, delta with { Delta = [] });
+                    break;
+                case RingDecidedHash decided:
+                    Learn(to, from, decided.Version);
+                    break;
+                case EpochPrepare or EpochAccept or EpochAcceptDelta:
                     Vote(to, from, message);
                     break;
                 case RingDecided decided:
                     member.Use(RingCodec.Decode(decided.Ring));
                     break;
                 default:
-                    Take(to, message);
+                    Take(to, from, message);
                     break;
             }
+        }
+
+        private void Learn(int to, int from, RingVersion version)
+        {
+            var member = _members[to];
+            if (member.Ring.Epoch >= version.Epoch) return;
+            var accepted = member.Vote.Acceptor.AcceptedRing;
+            var found = _bug == Bug.HashNotCompared && accepted.Length > 0 ? accepted : new RingCache().Find(version, [], accepted)?.Bytes;
+            if (found is null)
+            {
+                _messages.Add((to, from, new RingDecided(RingCodec.Encode(_members[from].Ring))));
+                return;
+            }
+
+            var ring = RingCodec.Decode(found);
+            if (!Decided.TryGetValue(ring.Epoch, out var decided) || !decided.AsSpan().SequenceEqual(found))
+                throw new SimulationFault($"A member uses a ring of epoch {ring.Epoch} that was not decided.");
+            member.Use(ring);
         }
 
         private void Vote(int to, int from, IControlMessage asked)
@@ -209,7 +248,10 @@ public sealed class EpochDecisionTests
                 ring = ring with { Epoch = epoch - 1 };
             }
 
-            if (member.Vote.Handle(asked, ring, out _) is not { } answer)
+            var answer = AcceptsDeltas(new ReplicaId((ulong)to + 1))
+                ? DeltaVotes.AsVoter(member.Vote, asked, EncodedRing.Encode(ring), AcceptsDeltas, out _)
+                : member.Vote.Handle(asked, ring, out _);
+            if (answer is null)
             {
                 // The voter's ring is older, so the proposer sends its own.
                 _messages.Add((to, from, new RingDecided(RingCodec.Encode(_members[from].Ring))));
@@ -222,16 +264,20 @@ public sealed class EpochDecisionTests
             else _messages.Add((from, to, answer));
         }
 
-        private void Take(int node, IControlMessage answer)
+        private void Take(int node, int from, IControlMessage answer)
         {
             var member = _members[node];
             if (member.Attempt is not { } attempt) return;
-            var next = attempt.Handle(answer);
+            var vote = DeltaVotes.AsProposer(attempt, answer, out var reply);
+            if (reply is not null) _messages.Add((from, node, reply));
+            var next = vote is null ? null : attempt.Handle(vote);
             if (attempt.Beaten is { } beaten) member.Round = Math.Max(member.Round, beaten.Round);
             if (next is RingDecided decided)
             {
                 if (Decided.TryGetValue(attempt.Epoch, out var other) && !other.AsSpan().SequenceEqual(decided.Ring))
                     throw new SimulationFault($"Two rings of epoch {attempt.Epoch} were decided.");
+                if (!_proposed.Exists(proposed => proposed.AsSpan().SequenceEqual(decided.Ring)))
+                    throw new SimulationFault($"The ring of epoch {attempt.Epoch} was never proposed.");
                 Decided[attempt.Epoch] = decided.Ring;
                 member.Use(RingCodec.Decode(decided.Ring));
             }

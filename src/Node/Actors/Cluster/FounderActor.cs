@@ -15,7 +15,7 @@ namespace AkkaKv.Node;
 /// RingAnswer        a node is present; it may have a ring
 /// LaneHello         the features of a node's release; arrives before its RingAnswer
 /// RingPromise, RingAccepted, RingReject   the votes
-/// RingDecided       a node already has a ring
+/// RingDecided, RingNotice                 a node already has a ring
 /// </code>
 /// </remarks>
 internal sealed class FounderActor : ReceiveActor, IWithTimers
@@ -54,6 +54,7 @@ internal sealed class FounderActor : ReceiveActor, IWithTimers
         Receive<RingAccepted>(OnVote);
         Receive<RingReject>(OnVote);
         Receive<RingDecided>(_ => _isFounded = true);
+        Receive<RingNotice>(_ => _isFounded = true);
     }
 
     private sealed class Step;

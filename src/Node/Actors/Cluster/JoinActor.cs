@@ -10,6 +10,8 @@ namespace AkkaKv.Node;
 /// <para>Akka joins whichever seed responds first, even if the address now belongs to another cluster. Two clusters would then share their
 /// singletons and down each other's nodes. So Akka is given only verified contacts: members with an open lane, or, while the node has no
 /// ring, the nodes that <see cref="ClusterSearch"/> has chosen.</para>
+/// <para>A node that has found an existing cluster joins only once it is in the ring, because Akka's gossip grows with the cluster. An
+/// embedded node does not wait, because its application may need the Akka cluster.</para>
 /// <code>
 /// Tick            passes the current contacts to Akka
 /// ActorIdentity   whether a seed runs a node; one that does not, such as a dedicated Akka seed, needs no verification
@@ -37,11 +39,13 @@ internal sealed class JoinActor : ReceiveActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly List<Address> _otherSeeds;
     private readonly bool _isFirstSeed;
-    private readonly long _startedAt;
+    private readonly bool _isEmbedded = Context.System.Settings.Setup.Get<EmbeddedClientSetup>().HasValue;
 
     /// <summary>The seeds that have no ring keeper, with the times of their first and latest such response.</summary>
     private readonly Dictionary<Address, (long FirstAt, long LastAt)> _withoutKeeper = [];
     private List<Address> _attempted = [];
+    private bool _hasFoundCluster;
+    private long _startedAt;
     private int _attempts;
     private long _attemptedAt = long.MinValue / 2;
     private long _identifiedAt = long.MinValue / 2;
@@ -85,6 +89,14 @@ internal sealed class JoinActor : ReceiveActor, IWithTimers
 
         // An application that gives Akka its own seed nodes is responsible for them.
         if (_cluster.Settings.SeedNodes.Count > 0 && !IsFallbackDue) return;
+        _hasFoundCluster |= _life.Search?.ClusterId is not null;
+        if (_node.Ring is null && _hasFoundCluster && !_isEmbedded)
+        {
+            // The timeouts count from the arrival of the ring. Otherwise, a first seed would form a second Akka cluster at once.
+            _startedAt = Now;
+            return;
+        }
+
         IdentifySeeds();
         var (contacts, mayForm) = _node.Ring is { } ring ? ChooseAsMember(ring) : ChooseWithoutRing();
         var plainSeeds = _withoutKeeper.Where(seed => seed.Value.LastAt - seed.Value.FirstAt >= PlainSeedMilliseconds);

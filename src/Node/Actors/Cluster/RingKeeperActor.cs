@@ -14,12 +14,15 @@ namespace AkkaKv.Node;
 /// clusters (<see cref="ForeignNodes"/>). An empty node also polls the nodes that call it, and chooses its cluster with a
 /// <see cref="ClusterSearch"/>.</para>
 /// <code>
-/// RingQuery                  -> RingAnswer
-/// RingAnswer                 adopts a newer ring; detects another cluster
+/// RingQuery                  -> RingNotice; RingAnswer without a ring, or for an earlier release
+/// RingAnswer, RingNotice     adopts or fetches a newer ring; detects another cluster
+/// RingFetch                  -> the ring, as a delta if possible (RingCache)
 /// MemberCalled               without a ring: asks the member for its ring
 /// RingPrepare, RingAccept    -> the vote on the first ring, or RingDecided if a ring exists
 /// EpochPrepare, EpochAccept  -> the vote on the next ring, or RingDecided if this node already has that ring
+/// EpochAcceptDelta, DeltaRejected   likewise, through DeltaVotes
 /// RingDecided                writes the ring to disk, then uses it
+/// RingDecidedHash            likewise, with the ring that this node has accepted; fetches any other
 /// RetrySave                  writes a ring that the disk has refused
 /// LaneHello                  from a node without a ring: the features of its release
 /// RingBehind                 fetches a newer ring from the peer that has it
@@ -33,7 +36,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
 {
     public const string Path = "/user/akkakv/ring";
 
-    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(SpareSchedule.TickMilliseconds);
     private static readonly TimeSpan QuietTickInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>For this long after startup, the node polls frequently while any member is unreachable.</summary>
@@ -41,6 +44,9 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
 
     /// <summary>How many reachable members are polled per tick, in turn. Their lanes already report newer rings.</summary>
     private const int ReachablePolls = 2;
+
+    /// <summary>Many lanes report a newer ring at once. Only one of their peers is polled in this time.</summary>
+    private const long BehindPollMilliseconds = 100;
 
     private readonly NodeContext _node;
     private readonly NodeDisk _disk;
@@ -54,11 +60,16 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     private readonly Cluster _cluster = Cluster.Get(Context.System);
     private readonly ILoggingAdapter _log = Context.GetLogger();
 
-    /// <summary>The current ring and its encoding, cached because a large ring is slow to encode.</summary>
-    private (Ring? Ring, byte[] Bytes) _encoded = (null, []);
+    /// <summary>Its current ring is this node's ring, or else <see cref="_ringOfOthers"/>.</summary>
+    private readonly RingCache _rings = new();
+    private readonly SpareSchedule _spare;
+
+    /// <summary>What members without a ring have just reported. They may have been rolled back since their lanes were last open.</summary>
+    private readonly Dictionary<ReplicaId, bool> _acceptsDeltas = [];
+    private (long Epoch, long At) _behindPoll;
 
     /// <summary>A decided ring that does not contain this node. While it is set, the node does not help to create another.</summary>
-    private RingDocument? _ringOfOthers;
+    private Ring? _ringOfOthers;
 
     /// <summary>Set while the node has no ring because its stored one is outdated.</summary>
     private OutdatedRingWait? _outdated;
@@ -66,8 +77,8 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     /// <summary>The latest failure of each kind that was logged, so that a lasting failure is logged once.</summary>
     private (string? Vote, string? Correction) _logged;
 
-    /// <summary>The nodes that have responded since the last tick.</summary>
-    private readonly HashSet<Address> _responded = [];
+    /// <summary>While this node has no ring: the nodes that have not responded to its latest poll.</summary>
+    private readonly HashSet<Address> _unanswered = [];
     private readonly SilentNodes<Address> _silent = new();
     private readonly RemovedCallers _removed = new();
 
@@ -88,22 +99,28 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         _changes = changes;
         _vote = disk.Directory.ReadVote();
         _startedAt = Now;
+        _spare = new SpareSchedule(node.Self);
         _seeds = [.. node.Settings.Cluster.SeedNodes.Select(NodeAddress.Parse).Except([NodeAddress.Of(_cluster.SelfAddress)])];
         _search = new ClusterSearch(life.Card(), _seeds, _startedAt + (long)node.Settings.Cluster.FoundingDelay.TotalMilliseconds);
         if (node.Ring is null && disk.Ring.Outdated is { } outdated) _outdated = new(node.Self, outdated, disk.Ring.RequiredEpoch);
         Receive<Tick>(_ => OnTick());
         Receive<RetrySave>(_ => OnRetrySave());
         Receive<RingQuery>(OnQuery);
-        Receive<RingAnswer>(OnResponse);
+        Receive<RingAnswer>(OnAnswer);
+        Receive<RingNotice>(OnNotice);
+        Receive<RingFetch>(OnFetch);
         Receive<MemberCalled>(call => OnCalled(call.Caller));
         Receive<RingPrepare>(prepare => Vote(() => _vote.Prepare(prepare)));
         Receive<RingAccept>(accept => Vote(() => _vote.Accept(accept)));
         Receive<EpochPrepare>(OnEpoch);
         Receive<EpochAccept>(OnEpoch);
-        Receive<RingBehind>(behind => Poll(behind.Peer));
-        Receive<LaneHello>(_peers.Features.Note);
+        Receive<EpochAcceptDelta>(OnEpoch);
+        Receive<DeltaRejected>(OnEpoch);
+        Receive<RingBehind>(OnBehind);
+        Receive<LaneHello>(OnFeatures);
         Receive<CorrectionEnded>(OnCorrected);
-        Receive<RingDecided>(decided => OnDecided(RingCodec.Decode(decided.Ring)));
+        Receive<RingDecided>(decided => OnDecided(EncodedRing.Decode(decided.Ring)));
+        Receive<RingDecidedHash>(decided => OnDecidedHash(decided.Version));
     }
 
     private sealed class RetrySave;
@@ -120,6 +137,9 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     /// <summary>Null until this node has been a member.</summary>
     private Guid? OwnClusterId => _node.Ring?.Document.ClusterId ?? _disk.Directory.ClusterId;
 
+    /// <summary>This node's ring; null if it has none.</summary>
+    private EncodedRing? OwnRing => _node.Ring is null ? null : _rings.Current;
+
     private string FirstRing => $"{_node.Settings.Cluster.Expect} nodes to form the first ring";
 
     public static Props Props(NodeContext node, NodeDisk disk, PeerTable peers, NodeLifecycle life, RingChanges changes) =>
@@ -128,7 +148,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     /// <inheritdoc/>
     protected override void PreStart()
     {
-        if (_node.Ring is { } stored) Publish(stored);
+        if (_node.Ring is { } stored) Publish(stored, EncodedRing.Encode(stored.Document));
         else if (_outdated is not null) AwaitCurrentRing();
         else _life.WaitingFor = FirstRing;
         if (_disk.Ring.Unsaved is not null) ScheduleSave();
@@ -146,49 +166,95 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     {
         if (_outdated is not { HaveAllResponded: true, Newest: var newest }) return;
         _outdated = null;
-        OnRing(newest, "this node's disk");
+        OnRing(EncodedRing.Encode(newest), "this node's disk");
     }
 
     private void OnTick()
     {
-        var now = Now;
-        var self = _cluster.SelfAddress;
-        if (_node.Ring is null) UpdateSearch();
-        var seedsAndCallers = (_node.Ring is null ? _seeds.Concat(_search.Callers) : _seeds).Select(At);
-        // The Akka cluster may be split or not formed yet, so also query the members at their known addresses.
-        var peers = _node.Ring?.Members.Where(member => member.ReplicaId != _node.Self).ToList() ?? [];
-        var members = peers.SelectMany(member => new[] { _peers.Addresses.Of(member), NodeAddress.InRing(member) })
-            .Concat(_outdated?.Newest.Members.Where(member => member.IsPresent).Select(NodeAddress.InRing) ?? []).Select(At);
-        var others = _cluster.State.Members.Select(member => member.Address).Concat(seedsAndCallers).Concat(members)
-            .Where(address => address != self).Distinct().ToList();
-        // Once there is a ring, LivenessActor closes dead connections.
-        if (_node.Ring is null)
+        if (_node.Ring is { } ring)
         {
-            foreach (var address in _silent.Due(others.Select(address => (address, _responded.Contains(address))), now))
-                OutgoingConnections.Of(Context.System).CloseUnlessNew(address.Host, address.Port);
+            PollAsMember(ring);
+            return;
         }
 
-        _responded.Clear();
+        UpdateSearch();
+        CloseSilentConnections();
+        List<NodeAddress> seedsAndCallers = [.. _seeds.Union(_search.Callers)];
+        if (_ringOfOthers is { } waitedFor && OwnClusterId is null) ContactAsSpare(waitedFor.Document, seedsAndCallers);
+        var isWaiting = _ringOfOthers is not null && _life.Search?.ClusterId == _ringOfOthers.Document.ClusterId;
+        if (!isWaiting)
+        {
+            var members = _outdated?.Newest.Members.Where(member => member.IsPresent).Select(NodeAddress.InRing) ?? [];
+            foreach (var address in AkkaMembers().Union(seedsAndCallers.Concat(members).Select(At))) Poll(address);
+        }
+
+        Timers.StartSingleTimer(nameof(Tick), Tick.Instance, TickInterval);
+    }
+
+    private void PollAsMember(Ring ring)
+    {
+        var peers = ring.Members.Where(member => member.ReplicaId != _node.Self).ToList();
+        // The Akka cluster may be split or not formed yet, so also query the members at their known addresses.
+        var members = peers.SelectMany(member => new[] { _peers.Addresses.Of(member), NodeAddress.InRing(member) });
+        var spares = _peers.Waiting.Outside(ring).Select(spare => At(new NodeAddress(spare.Card.Host, spare.Card.Port)));
+        var others = AkkaMembers().Except(spares).Union(_seeds.Concat(members).Select(At));
         var reached = peers.Where(member => _peers.IsReachable(member.ReplicaId))
             .Select(member => At(_peers.Addresses.Of(member))).ToHashSet();
-        var isDiscovering = reached.Count < peers.Count && now - _startedAt < DiscoveryMilliseconds;
-        // Polling is frequent after startup, and each response may contain a large ring. Skip reachable members, which have already
-        // reported their ring.
+        var isDiscovering = reached.Count < peers.Count && Now - _startedAt < DiscoveryMilliseconds;
+        // Polling is frequent after startup. Skip reachable members, which have already reported their ring.
         var first = (int)(_ticks++ * ReachablePolls % Math.Max(1, reached.Count));
         var sample = reached.Skip(first).Concat(reached.Take(first)).Take(isDiscovering ? 0 : ReachablePolls).ToHashSet();
         foreach (var address in others.Where(address => !reached.Contains(address) || sample.Contains(address))) Poll(address);
         CorrectAddress();
-        Timers.StartSingleTimer(nameof(Tick), Tick.Instance, _node.Ring is null || isDiscovering ? TickInterval : QuietTickInterval);
+        Timers.StartSingleTimer(nameof(Tick), Tick.Instance, isDiscovering ? TickInterval : QuietTickInterval);
+    }
 
-        Address At(NodeAddress at) => at.In(self);
+    private void ContactAsSpare(RingDocument ring, List<NodeAddress> seedsAndCallers)
+    {
+        var contacts = _spare.Tick(ring, seedsAndCallers);
+        if (contacts.Polled is { } polled) Poll(At(polled));
+        foreach (var member in contacts.Told.Select(At).Where(address => address != _cluster.SelfAddress)) RequestJoin(member);
+    }
+
+    /// <summary>Once there is a ring, <see cref="LivenessActor"/> closes dead connections.</summary>
+    private void CloseSilentConnections()
+    {
+        foreach (var address in _silent.Due(_unanswered.Select(address => (address, false)), Now))
+        {
+            _unanswered.Remove(address);
+            OutgoingConnections.Of(Context.System).CloseUnlessNew(address.Host, address.Port);
+        }
+    }
+
+    private void OnBehind(RingBehind behind)
+    {
+        var isPolled = behind.Epoch <= _behindPoll.Epoch && Now - _behindPoll.At < BehindPollMilliseconds;
+        if (isPolled || _node.Ring?.Epoch >= behind.Epoch) return;
+        _behindPoll = (behind.Epoch, Now);
+        Poll(behind.Peer);
     }
 
     private void Poll(Address address)
     {
-        var keeper = Context.ActorSelection(new RootActorPath(address) + Path);
+        if (address == _cluster.SelfAddress) return;
+        if (_node.Ring is null) _unanswered.Add(address);
+        var keeper = KeeperAt(address);
         SendFeatures(keeper);
         keeper.Tell(new RingQuery(_life.Card()));
     }
+
+    /// <summary>The member decides whether this node joins immediately or waits for an operator.</summary>
+    private void RequestJoin(Address member)
+    {
+        SendFeatures(KeeperAt(member));
+        Context.ActorSelection(new RootActorPath(member) + RingChangesActor.Path).Tell(new JoinRequest(_life.Card()));
+    }
+
+    private IEnumerable<Address> AkkaMembers() => _cluster.State.Members.Select(member => member.Address);
+
+    private Address At(NodeAddress address) => address.In(_cluster.SelfAddress);
+
+    private static ActorSelection KeeperAt(Address address) => Context.ActorSelection(new RootActorPath(address) + Path);
 
     /// <summary>Proposes a ring with this node's address, if the node has restarted at a new one.</summary>
     private void CorrectAddress()
@@ -219,16 +285,39 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
             _peers.Addresses.Note(replica, new NodeAddress(card.Host, card.Port));
     }
 
+    private void OnFeatures(LaneHello hello)
+    {
+        _peers.Features.Note(hello);
+        if (_node.Ring?.MemberOf(hello.Replica) is not null)
+            _acceptsDeltas[hello.Replica] = hello.Features.Contains(NodeFeature.RingDeltas);
+    }
+
     private void OnQuery(RingQuery query)
     {
         RecordAddress(query.Card);
         SendFeatures(Sender);
-        // Members poll every few seconds, and a ring with many partitions can take a megabyte. Omit it if the member already has it.
-        var hasIt = _node.Ring is { } ring && _peers.States.TryGetValue(new ReplicaId(query.Card.Replica), out var peer)
-            && peer is { IsOpen: true, IsOpenFromThere: true } && peer.RingEpoch >= ring.Epoch;
-        Sender.Tell(new RingAnswer(_life.Card(), hasIt ? [] : Encoded(), ConnectedMembers: 0));
+        Sender.Tell(ResponseTo(new ReplicaId(query.Card.Replica)));
         ReconnectIfUnheard(query.Card);
         OnCalled(Sender.Path.Address);
+    }
+
+    private IControlMessage ResponseTo(ReplicaId caller)
+    {
+        if (OwnRing is not { } ring) return new RingAnswer(_life.Card(), [], ConnectedMembers: 0);
+        if (!_acceptsDeltas.Remove(caller, out var acceptsDeltas)) acceptsDeltas = AcceptsDeltas(caller);
+        if (acceptsDeltas) return new RingNotice(_life.Card(), ring.Version, []);
+
+        // An earlier release needs the whole ring, unless its lane shows that it has it.
+        var hasIt = _peers.States.TryGetValue(caller, out var peer) && peer is { IsOpen: true, IsOpenFromThere: true }
+            && peer.RingEpoch >= ring.Version.Epoch;
+        return new RingAnswer(_life.Card(), hasIt ? [] : ring.Bytes, ConnectedMembers: 0);
+    }
+
+    private bool AcceptsDeltas(ReplicaId replica) => replica != _node.Self && _peers.Features.Knows(replica, NodeFeature.RingDeltas);
+
+    private void OnFetch(RingFetch fetch)
+    {
+        if (OwnRing is not null) Sender.Tell(_rings.ResponseTo(fetch, _life.Card()));
     }
 
     /// <summary>A node without a ring asks its callers for theirs, because its seeds may lead to no member.</summary>
@@ -259,38 +348,67 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         keeper.Tell(hello with { Features = _peers.Features.Supported }, Self);
     }
 
-    private void OnResponse(RingAnswer response)
+    private void OnAnswer(RingAnswer answer)
+    {
+        _unanswered.Remove(Sender.Path.Address);
+        if (answer.Ring.Length == 0) OnResponse(answer.Card, null);
+        else if (_rings.Current is { } known && known.Bytes.AsSpan().SequenceEqual(answer.Ring)) OnResponse(answer.Card, known);
+        else OnResponse(answer.Card, EncodedRing.Decode(answer.Ring));
+    }
+
+    private void OnNotice(RingNotice notice)
+    {
+        _unanswered.Remove(Sender.Path.Address);
+        if (OwnRing?.Covers(notice.Version) == true) OnResponse(notice.Card, null);
+        else if (FindOrFetch(notice.Version, notice.Delta) is { } theirs) OnResponse(notice.Card, theirs);
+    }
+
+    /// <summary>The ring that the sender has named; null if this node lacks it, and has asked for it.</summary>
+    private EncodedRing? FindOrFetch(RingVersion version, byte[] delta)
+    {
+        if (_rings.Find(version, delta, _next?.Acceptor.AcceptedRing ?? []) is { } found) return found;
+        if (_rings.BeginFetch(version, Now) is { } fetch) KeeperAt(Sender.Path.Address).Tell(fetch);
+        return null;
+    }
+
+    /// <param name="card">The sender.</param>
+    /// <param name="theirs">Its ring; null if it has none, or none that is newer than this node's.</param>
+    private void OnResponse(MemberCard card, EncodedRing? theirs)
     {
         var sender = Sender.Path.Address;
-        _responded.Add(sender);
-        var isNews = response.Ring.Length > 0 && !response.Ring.AsSpan().SequenceEqual(Encoded());
-        var theirs = isNews ? RingCodec.Decode(response.Ring) : null;
         if (_node.Ring is null)
         {
-            var sharesAkka = _cluster.State.Members.Any(member => member.Address == sender);
-            _search.Responded(NodeAddress.Of(sender), response.Card, theirs, sharesAkka, Now);
+            // A spare is not in the Akka cluster, and must keep its choice even if all of its seeds are gone.
+            var isAwaited = theirs is not null && theirs.Document.ClusterId == _ringOfOthers?.Document.ClusterId;
+            var isTrusted = isAwaited || AkkaMembers().Contains(sender);
+            _search.Responded(NodeAddress.Of(sender), card, theirs?.Document, isTrusted, Now);
             UpdateSearch();
         }
 
-        if (theirs is not null && !IsOwn(theirs))
+        if (theirs is not null && !IsOwn(theirs.Document))
         {
-            ReportForeign(response.Card, theirs);
+            ReportForeign(card, theirs.Document);
             return;
         }
 
         _life.ForeignNodes.Forget(NodeAddress.Of(sender));
-        RecordAddress(response.Card);
+        RecordAddress(card);
         // Once there is a ring, a node counts as waiting only if it asks to join, because it may be part of another cluster.
-        if (_node.Ring is null) _peers.Waiting.Note(response.Card);
-        if (theirs is not null) OnRing(theirs, response.Card.Name);
-        _outdated?.Responded(new ReplicaId(response.Card.Replica));
+        if (_node.Ring is null) _peers.Waiting.Note(card);
+        if (theirs is not null) OnRing(theirs, card.Name);
+        _outdated?.Responded(new ReplicaId(card.Replica));
         UseOutdatedIfNewest();
     }
 
-    /// <summary>A decision that was meant for a former user of this node's address is ignored.</summary>
-    private void OnDecided(RingDocument decided)
+    private void OnDecidedHash(RingVersion version)
     {
-        if (IsOwn(decided)) OnRing(decided, Sender.Path.Address.ToString());
+        if (OwnRing?.Covers(version) != true && FindOrFetch(version, []) is { } decided) OnDecided(decided);
+    }
+
+    /// <summary>A decision that was meant for a former user of this node's address is ignored.</summary>
+    private void OnDecided(EncodedRing decided)
+    {
+        if (IsOwn(decided.Document)) OnRing(decided, Sender.Path.Address.ToString());
     }
 
     private bool IsOwn(RingDocument ring) => OwnClusterId is { } own
@@ -334,7 +452,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
 
     private void Vote(Func<IControlMessage> vote)
     {
-        if ((_node.Ring?.Document ?? _ringOfOthers) is { } decided)
+        if ((_node.Ring ?? _ringOfOthers)?.Document is { } decided)
         {
             // The first ring is already decided, so send it to the founder.
             Sender.Tell(new RingDecided(RingCodec.Encode(decided)));
@@ -354,7 +472,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
 
     private void OnEpoch(IControlMessage request)
     {
-        if (_node.Ring is not { } ring) return;
+        if (OwnRing is not { } ring) return;
         // A node that has lost its vote does not know what it has promised. A node whose ring is not on disk must keep its vote on that
         // ring, which a vote on the next one would replace.
         if ((_disk.Directory.IsVoteLost ? "its previous vote was lost to a corrupt file" : _disk.Ring.Failure) is { } obstacle)
@@ -363,8 +481,9 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
             return;
         }
 
-        _next ??= new EpochVote(_node.Self, ring.Epoch + 1, _disk.Directory.ReadVote(ring.Epoch + 1));
-        var response = _next.Handle(request, ring.Document, out var isChanged);
+        var epoch = ring.Document.Epoch + 1;
+        _next ??= new EpochVote(_node.Self, epoch, _disk.Directory.ReadVote(epoch));
+        var response = DeltaVotes.AsVoter(_next, request, ring, AcceptsDeltas, out var isChanged);
         if (isChanged && TryStoreVote(_next.Acceptor, _next.Epoch) is { } failure) Abstain(failure);
         else if (response is not null) Sender.Tell(response);
         // The proposer has a newer ring, which this node must fetch before it can vote. The proposer will retry.
@@ -394,8 +513,9 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         if (Sender.Path.Address.HasLocalScope) Sender.Tell(new VoteWithheld(reason));
     }
 
-    private void OnRing(RingDocument document, string source)
+    private void OnRing(EncodedRing encoded, string source)
     {
+        var document = encoded.Document;
         if (_node.Ring?.Epoch >= document.Epoch) return;
         if (_outdated?.Offer(document) == false) return;
         _outdated = null;
@@ -406,9 +526,11 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
             return;
         }
 
-        var ring = new Ring(document);
+        // Indexing a large ring is slow, and a spare learns the same one from every poll.
+        var ring = _ringOfOthers is { } known && ReferenceEquals(known.Document, document) ? known : new Ring(document);
         if (ring.MemberOf(_node.Self) is null)
         {
+            if (_node.Ring is null) _rings.Use(encoded);
             OnRingOfOthers(ring, source);
             return;
         }
@@ -427,7 +549,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         _log.Info(
             "Using ring {0} of cluster {1} with {2} members, received from {3}",
             document.Epoch, document.ClusterId, ring.Members.Count(), source);
-        Publish(ring);
+        Publish(ring, encoded);
     }
 
     private void ScheduleSave()
@@ -439,7 +561,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     private void OnRetrySave()
     {
         if (_disk.Ring.Unsaved is not { } unsaved) Timers.Cancel(nameof(RetrySave));
-        else if (_node.Ring is null) OnRing(unsaved, "another member");
+        else if (_node.Ring is null) OnRing(EncodedRing.Encode(unsaved), "another member");
         else if (_disk.Ring.TrySave(unsaved)) _log.Info("Stored ring {0}", unsaved.Epoch);
     }
 
@@ -453,7 +575,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
                 "separate cluster, give this node another name and an empty data directory", ring.Document.ClusterId, name);
         }
 
-        _ringOfOthers = ring.Document;
+        _ringOfOthers = ring;
         _life.WaitingFor = $"a place in the ring: this node is not a member of cluster {ring.Document.ClusterId} (reported by {source})"
             + (ring.HasLeft(name) ? $"; '{name}' has left the ring, and can rejoin only with 'akkakv cluster join'" : "");
         if (ring.StateOf(_node.Self) is { } state)
@@ -465,13 +587,13 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         }
         else if (_node.Ring is null && !Sender.IsNobody())
         {
-            // The member that receives this request decides whether this node joins immediately or waits for an operator.
-            Context.ActorSelection(new RootActorPath(Sender.Path.Address) + RingChangesActor.Path).Tell(new JoinRequest(_life.Card()));
+            RequestJoin(Sender.Path.Address);
         }
     }
 
-    private void Publish(Ring ring)
+    private void Publish(Ring ring, EncodedRing encoded)
     {
+        _rings.Use(encoded);
         if (_node.Ring is null) _life.BeginRingDelivery();
         if (!_hasCheckedSettings) CheckSettings(ring);
         _life.Use(ring);
@@ -495,12 +617,6 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         _log.Warning(
             "The Redis databases are not strong, which most Redis commands require. To make them strong: {0} && akkakv cluster commit",
             string.Join(" && ", missing.Select(prefix => $"akkakv cluster rule {Findings.Quoted(prefix)} strong")));
-    }
-
-    private byte[] Encoded()
-    {
-        if (_encoded.Ring != _node.Ring) _encoded = (_node.Ring, _node.Ring is { } ring ? RingCodec.Encode(ring.Document) : []);
-        return _encoded.Bytes;
     }
 }
 

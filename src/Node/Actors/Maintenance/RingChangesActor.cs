@@ -16,9 +16,9 @@ namespace AkkaKv.Node;
 /// <code>
 /// RingProposal    a change                       -> completes the proposal's task once the change is decided
 /// RingForced      a ring forced by an operator   -> the other members
-/// EpochPromise, EpochAccepted, EpochReject       the votes
+/// EpochPromise, EpochAccepted, EpochReject       the votes; EpochPromiseDelta and DeltaRejected go through DeltaVotes
 /// VoteWithheld    from the local ring keeper     -> fails the change
-/// RingDecided     from a voter with a newer ring -> the local ring keeper
+/// RingDecided     from a voter with a newer ring -> the local ring keeper; likewise RingDecidedHash
 /// RingChanged     ends the attempt; starts the next change, or retries this one against the new ring
 /// MoveReportQuery                                -> this node's MoveReport
 /// MoveReport      a member's progress with the moves
@@ -78,8 +78,11 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
         Receive<EpochPromise>(OnVote);
         Receive<EpochAccepted>(OnVote);
         Receive<EpochReject>(OnVote);
+        Receive<EpochPromiseDelta>(OnDeltaVote);
+        Receive<DeltaRejected>(OnDeltaVote);
         Receive<VoteWithheld>(OnVoteWithheld);
         Receive<RingDecided>(decided => Keeper(Context.Self.Path.Address).Tell(decided));
+        Receive<RingDecidedHash>(decided => Keeper(Context.Self.Path.Address).Tell(decided, Sender));
         Receive<RingForced>(forced => OnForced(forced.Ring));
         Receive<RingChanged>(changed => OnRing(changed.Ring));
         Receive<MoveReportQuery>(_ =>
@@ -215,15 +218,24 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
         {
             case RingDecided decided:
                 Keeper(Context.Self.Path.Address).Tell(decided);
-                Send(replaced.Members.Concat(RingCodec.Decode(decided.Ring).Members), decided);
+                SendToVoters(attempt, replaced, decided);
+                var voters = replaced.Members.Where(member => member.IsPresent).Select(member => member.ReplicaId);
+                Send(RingCodec.Decode(decided.Ring).Members.ExceptBy(voters, member => member.ReplicaId), decided);
                 break;
             case { } next:
                 Keeper(Context.Self.Path.Address).Tell(next);
-                Send(replaced.Members, next);
+                SendToVoters(attempt, replaced, next);
                 break;
         }
 
         if (attempt.Beaten is { } beaten) _round = Math.Max(_round, beaten.Round);
+    }
+
+    private void OnDeltaVote(IControlMessage response)
+    {
+        if (_attempt is not { } attempt) return;
+        if (DeltaVotes.AsProposer(attempt, response, out var reply) is { } vote) OnVote(vote);
+        if (reply is not null) Sender.Tell(reply);
     }
 
     private void OnVoteWithheld(VoteWithheld withheld)
@@ -276,8 +288,7 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
 
         if (!LeadsMoves(ring) || !_pacing.IsDue(Now + (long)StepInterval.TotalMilliseconds)) return;
         _reports.Take(OwnReport(), Now);
-        foreach (var member in ring.Members.Where(member => member.ReplicaId != _node.Self))
-            Context.ActorSelection(new RootActorPath(AddressOf(member)) + Path).Tell(new MoveReportQuery(ring.Epoch));
+        if (_pacing.TryBeginPoll(ring.Members.Count(), Now)) PollMembers(ring);
         // The polls resume one interval before the pause ends, so that the step uses their reports.
         if (_isStepping || !_pacing.IsDue(Now) || Next(ring.Document) is null) return;
 
@@ -286,6 +297,12 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
         var decided = new TaskCompletionSource<RingDocument>(TaskCreationOptions.RunContinuationsAsynchronously);
         OnProposal(new RingProposal(Next, decided));
         decided.Task.ContinueWith(_ => self.Tell(new Stepped()), TaskScheduler.Default);
+    }
+
+    private void PollMembers(Ring ring)
+    {
+        foreach (var member in ring.Members.Where(member => member.ReplicaId != _node.Self))
+            Context.ActorSelection(new RootActorPath(AddressOf(member)) + Path).Tell(new MoveReportQuery(ring.Epoch));
     }
 
     /// <summary>
@@ -337,6 +354,14 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
             decided));
 
         bool IsConnected(ReplicaId replica) => _peers.States.TryGetValue(replica, out var peer) && peer.IsOpen;
+    }
+
+    /// <summary>Sends a message that contains a ring. Only the voters of earlier releases get all of it.</summary>
+    private void SendToVoters(EpochProposer attempt, RingDocument replaced, IControlMessage message)
+    {
+        var byAcceptsDeltas = replaced.Members.ToLookup(member => _peers.Features.Knows(member.ReplicaId, NodeFeature.RingDeltas));
+        Send(byAcceptsDeltas[true], DeltaVotes.Shorten(message, attempt.Replaced));
+        Send(byAcceptsDeltas[false], message);
     }
 
     /// <summary>Sends a message to the ring keepers of the other members, once to each address.</summary>

@@ -87,10 +87,12 @@ internal sealed class ClusterSearch(MemberCard self, IReadOnlyList<NodeAddress> 
     /// <param name="address">The sender's address.</param>
     /// <param name="card">The sender.</param>
     /// <param name="ring">Its ring; null if it has none.</param>
-    /// <param name="sharesAkka">True if it is in this node's Akka cluster, to which only the seeds or an operator can have led.</param>
+    /// <param name="isTrusted">
+    /// True if only the seeds or an operator can have led to it: it is in this node's Akka cluster, or in the ring that it waits to join.
+    /// </param>
     /// <param name="now">In monotonic milliseconds.</param>
-    public void Responded(NodeAddress address, MemberCard card, RingDocument? ring, bool sharesAkka, long now) =>
-        _responses[address] = new Response(card, ring?.ClusterId, ring?.Members ?? [], sharesAkka || seeds.Contains(address), now);
+    public void Responded(NodeAddress address, MemberCard card, RingDocument? ring, bool isTrusted, long now) =>
+        _responses[address] = new Response(card, ring?.ClusterId, ring?.Members ?? [], isTrusted || seeds.Contains(address), now);
 
     public SearchOutcome Evaluate(long now)
     {

@@ -13,18 +13,22 @@ internal sealed record WaitingNode(MemberCard Card, DateTimeOffset Since)
 }
 
 /// <summary>
-/// The nodes that have announced themselves recently. A node outside the ring does so every half second, so it is forgotten soon after it
-/// stops. Thread-safe.
+/// The nodes that have announced themselves recently. A node outside the ring does so in rounds (<see cref="SpareSchedule"/>), and is
+/// forgotten after it has missed two. Thread-safe.
 /// </summary>
 internal sealed class WaitingNodes(TimeProvider time)
 {
-    /// <summary>A node that is silent for longer than this is no longer considered waiting.</summary>
-    private static readonly TimeSpan SilenceLimit = TimeSpan.FromSeconds(15);
+    private const int MissedRounds = 2;
+    private const long GraceMilliseconds = 5_000;
 
     /// <summary>Silent nodes are evicted when this many nodes are tracked.</summary>
     private const int Limit = 1_024;
 
     private readonly ConcurrentDictionary<ulong, (MemberCard Card, DateTimeOffset Since, long LastAt)> _nodes = new();
+    private long _roundMilliseconds = SpareSchedule.ShortestRoundMilliseconds;
+
+    /// <summary>Sets the current ring, whose size determines how often nodes announce themselves.</summary>
+    public void Use(RingDocument ring) => Volatile.Write(ref _roundMilliseconds, SpareSchedule.RoundMilliseconds(ring));
 
     /// <summary>Records a node's announcement.</summary>
     public void Note(MemberCard card)
@@ -49,5 +53,6 @@ internal sealed class WaitingNodes(TimeProvider time)
             .Select(entry => new WaitingNode(entry.Card, entry.Since)).OrderBy(node => node.Name, StringComparer.Ordinal),
     ];
 
-    private bool IsSilent(long lastAt) => time.GetElapsedTime(lastAt) > SilenceLimit;
+    private bool IsSilent(long lastAt) =>
+        time.GetElapsedTime(lastAt).TotalMilliseconds > (MissedRounds * Volatile.Read(ref _roundMilliseconds)) + GraceMilliseconds;
 }

@@ -17,7 +17,7 @@ namespace AkkaKv.Node;
 internal sealed class NodeFeatures(
     ReplicaId self, PeerProgressFile peerProgress, SecuritySettings security, bool hasBroker = false, bool replacesMembers = false)
 {
-    /// <summary>The maximum number of non-members to track. Each of them reports its features twice a second.</summary>
+    /// <summary>The maximum number of non-members to track. Each of them repeats its features for as long as it waits.</summary>
     private const int OutsideLimit = 1_024;
 
     private const string PortRemedy =

@@ -10,10 +10,22 @@ internal sealed class StepPacing
     /// <summary>Well below <see cref="MoveLeadership.TakeoverMilliseconds"/>, because the leader does not poll during a pause.</summary>
     public const long LongestPauseMilliseconds = 2_000;
 
+    /// <summary>The leader polls every member, so it polls less often in a large cluster.</summary>
+    private const long PollMillisecondsPerMember = 10;
+
     private long? _movingSince;
     private long _dueAt;
+    private long _pollAt;
 
     public bool IsDue(long now) => now >= _dueAt;
+
+    /// <summary>Returns true if the leader should ask the members for their reports now.</summary>
+    public bool TryBeginPoll(int members, long now)
+    {
+        if (now < _pollAt) return false;
+        _pollAt = now + Math.Min(LongestPauseMilliseconds, members * PollMillisecondsPerMember);
+        return true;
+    }
 
     /// <param name="hasPending">True if partitions are still waiting for their data in the new ring.</param>
     /// <param name="now">The current time.</param>

@@ -52,7 +52,8 @@ internal sealed record RingChanged(Ring Ring) : INoSerializationVerificationNeed
 
 /// <summary>A peer uses a newer ring than this node.</summary>
 /// <param name="Peer">The peer's address, from which this node can fetch the ring.</param>
-internal sealed record RingBehind(Address Peer) : INoSerializationVerificationNeeded;
+/// <param name="Epoch">The epoch of the peer's ring.</param>
+internal sealed record RingBehind(Address Peer, long Epoch) : INoSerializationVerificationNeeded;
 
 /// <summary>A peer has connected and sent the handshake of a session.</summary>
 internal sealed record ConnectionAccepted(LaneConnection Connection, LaneHello Hello) : INoSerializationVerificationNeeded

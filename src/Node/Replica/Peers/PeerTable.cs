@@ -144,6 +144,7 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerProgress
     {
         List<ReplicaId> members = [.. ring.Members.Select(member => member.ReplicaId)];
         Addresses.OnRing(before, ring);
+        Waiting.Use(ring.Document);
         Space.Retain(members);
         Restarted.Retain(members);
         foreach (var ranking in _rankings.Values) ranking.Retain(ring);

@@ -96,7 +96,7 @@ internal sealed class LaneDelivery(
         if (ringEpoch <= _ringQuery.Epoch && now - _ringQuery.At < node.Settings.LaneHeartbeat.TotalMilliseconds) return;
         _ringQuery = (ringEpoch, now);
         log.Debug("{0} is on ring {1}, but this node is on ring {2}", peer.Name, ringEpoch, node.Ring?.Epoch ?? 0);
-        receivers.RingKeeper.Tell(new RingBehind(address.Remote), lane);
+        receivers.RingKeeper.Tell(new RingBehind(address.Remote, ringEpoch), lane);
     }
 
     /// <summary>Sends at the end of the event loop iteration, so that all of the iteration's messages share frames.</summary>

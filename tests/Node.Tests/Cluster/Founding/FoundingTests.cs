@@ -72,11 +72,18 @@ public sealed class FoundingTests(ITestOutputHelper output)
 
         var singletons = later.ConvertAll(node => node.Running.ActorSystem.ActorSelection("/user/akkakv-claimant/akkakv-claimant"));
         var stopped = first.Nodes.Select(node => Akka.Cluster.Cluster.Get(node.Running.ActorSystem).SelfAddress).ToList();
+
+        // Embedded nodes join the Akka cluster before they are in the ring, so they can inherit its singletons.
+        var spares = later.ConvertAll(node => Akka.Cluster.Cluster.Get(node.Running.ActorSystem));
+        spares.ForEach(spare => spare.Join(stopped[0]));
+        await Eventually.HoldsAsync(
+            () => Task.FromResult(spares.TrueForAll(
+                spare => spare.State.Members.Count(member => member.Status == Akka.Cluster.MemberStatus.Up) == 6)),
+            "the later nodes are in the Akka cluster");
         await first.StopAllAsync();
 
         // A stopping node waits only briefly for its leave, and nodes without a ring never down a member themselves.
-        var survivor = Akka.Cluster.Cluster.Get(later[0].Running.ActorSystem);
-        foreach (var address in stopped) survivor.Down(address);
+        foreach (var address in stopped) spares[0].Down(address);
         await Eventually.HoldsAsync(
             async () => (await Task.WhenAll(singletons.Select(IsThereAsync))).Any(isThere => isThere),
             "the claimant has moved to a node that came later");

@@ -29,7 +29,7 @@ public sealed class ClusterSearchTests
         search.Called(AddressOf(N2), Delay - 1);
         Assert.False(search.Evaluate(Delay).MayVote);
 
-        search.Responded(AddressOf(N2), N2, _ring, sharesAkka: false, Delay);
+        search.Responded(AddressOf(N2), N2, _ring, isTrusted: false, Delay);
         var outcome = search.Evaluate(Delay);
         Assert.Equal((_ring.ClusterId, false), (outcome.ClusterId, outcome.MayVote));
         Assert.Equal(AddressOf(N2), Assert.Single(outcome.Contacts));
@@ -39,7 +39,7 @@ public sealed class ClusterSearchTests
     public void Seeds_that_all_lost_their_disks_should_join_the_members_that_call_them()
     {
         var search = Search(N1, N2);
-        search.Responded(AddressOf(N2), N2 with { Replica = 12 }, null, sharesAkka: false, 0);
+        search.Responded(AddressOf(N2), N2 with { Replica = 12 }, null, isTrusted: false, 0);
         Call(search, N3, 0);
         Assert.Equal(_ring.ClusterId, search.Evaluate(0).ClusterId);
     }
@@ -61,7 +61,7 @@ public sealed class ClusterSearchTests
         Call(search, N1, 0);
         Assert.Equal((null, false), (search.Evaluate(Delay).ClusterId, search.Evaluate(Delay).MayVote));
 
-        search.Responded(AddressOf(Elsewhere), Elsewhere, null, sharesAkka: false, Delay);
+        search.Responded(AddressOf(Elsewhere), Elsewhere, null, isTrusted: false, Delay);
         var outcome = search.Evaluate(Delay);
         Assert.True(outcome.MayFound);
         Assert.Equal(AddressOf(Elsewhere), Assert.Single(outcome.Contacts));
@@ -85,7 +85,7 @@ public sealed class ClusterSearchTests
     {
         var search = Search(N1, N3);
         var foreign = N3 with { Name = "other", Replica = 13 };
-        search.Responded(AddressOf(N3), foreign, RingOf(foreign, Elsewhere, Rings.CardOf(9)), sharesAkka: false, 0);
+        search.Responded(AddressOf(N3), foreign, RingOf(foreign, Elsewhere, Rings.CardOf(9)), isTrusted: false, 0);
         Assert.Null(search.Evaluate(0).ClusterId);
 
         Call(search, N2, 1);
@@ -96,8 +96,8 @@ public sealed class ClusterSearchTests
     public void New_node_should_not_choose_between_the_clusters_of_two_seeds()
     {
         var search = Search(Rings.CardOf(4), N2, Elsewhere);
-        search.Responded(AddressOf(N2), N2, _ring, sharesAkka: false, 0);
-        search.Responded(AddressOf(Elsewhere), Elsewhere, RingOf(Elsewhere, Rings.CardOf(8), Rings.CardOf(9)), sharesAkka: false, 0);
+        search.Responded(AddressOf(N2), N2, _ring, isTrusted: false, 0);
+        search.Responded(AddressOf(Elsewhere), Elsewhere, RingOf(Elsewhere, Rings.CardOf(8), Rings.CardOf(9)), isTrusted: false, 0);
 
         var outcome = search.Evaluate(Delay);
         Assert.Null(outcome.ClusterId);
@@ -115,6 +115,6 @@ public sealed class ClusterSearchTests
     private void Call(ClusterSearch search, MemberCard member, long now)
     {
         search.Called(AddressOf(member), now);
-        search.Responded(AddressOf(member), member, _ring, sharesAkka: false, now);
+        search.Responded(AddressOf(member), member, _ring, isTrusted: false, now);
     }
 }

@@ -14,4 +14,16 @@ public sealed class StepPacingTests
             Assert.Equal((false, true), (pacing.IsDue(now + pause - 1), pacing.IsDue(now + pause)));
         }
     }
+
+    [Theory]
+    [InlineData(3, 40)]
+    [InlineData(24, 40)]
+    [InlineData(100, 10)]
+    [InlineData(300, 5)]
+    public void Leader_of_a_large_cluster_should_poll_less_often(int members, int pollsInTenSeconds)
+    {
+        var pacing = new StepPacing();
+
+        Assert.Equal(pollsInTenSeconds, Enumerable.Range(0, 40).Count(step => pacing.TryBeginPoll(members, now: step * 250)));
+    }
 }

@@ -8,6 +8,7 @@ namespace AkkaKv.Node;
 /// </summary>
 internal sealed class EpochProposer
 {
+    private readonly RingDocument _ring;
     private readonly HashSet<ulong> _voters;
     private readonly RingProposer _proposer;
 
@@ -17,6 +18,7 @@ internal sealed class EpochProposer
     /// <param name="ballot">The ballot.</param>
     public EpochProposer(RingDocument ring, byte[] desired, Ballot ballot)
     {
+        _ring = ring;
         Epoch = ring.Epoch + 1;
         _voters = [.. ring.Members.Where(member => member.IsPresent).Select(member => member.ReplicaId.Value)];
         _proposer = new RingProposer(ballot, desired, _voters.Count / 2 + 1);
@@ -27,6 +29,12 @@ internal sealed class EpochProposer
 
     /// <summary>The ballot of this attempt.</summary>
     public Ballot Ballot => _proposer.Ballot;
+
+    /// <summary>The ring to replace, encoded.</summary>
+    public byte[] Replaced => field ??= RingCodec.Encode(_ring);
+
+    /// <summary>The message of phase 2; null until a majority has promised.</summary>
+    public EpochAccept? Accept { get; private set; }
 
     /// <summary>The decided ring, or null until then. Differs from the proposal if a voter had already accepted another ring.</summary>
     public byte[]? Decided => _proposer.Decided;
@@ -49,10 +57,9 @@ internal sealed class EpochProposer
             _ => (0, response, 0UL),
         };
         if (epoch != Epoch || !_voters.Contains(voter)) return null;
-        return _proposer.Handle(vote) switch
-        {
-            RingAccept accept => new EpochAccept(Epoch, accept),
-            var next => next,
-        };
+        var next = _proposer.Handle(vote);
+        if (next is not RingAccept accept) return next;
+        Accept = new EpochAccept(Epoch, accept);
+        return Accept;
     }
 }
