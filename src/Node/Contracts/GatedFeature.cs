@@ -46,6 +46,9 @@ internal sealed record GatedFeature(string Name, NodeFeature Level, string Descr
     public static GatedFeature LocalPurges { get; } =
         Add("local-purges", NodeFeature.Version050, "Purging a partition while members that cannot hold its records are down");
 
+    public static GatedFeature DiskWatchers { get; } =
+        Add("disk-watchers", NodeFeature.Version050, "Reporting disk progress to only a few members of a large cluster");
+
     public static GatedFeature MergeableValues { get; } =
         Add("mergeable-values", NodeFeature.Version050, "Updating counters, sets and maps that the cluster merges");
 

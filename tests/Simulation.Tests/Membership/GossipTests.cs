@@ -1,3 +1,4 @@
+using AkkaKv.Protocol;
 using AkkaKv.Testing;
 using Xunit.Abstractions;
 
@@ -135,6 +136,26 @@ public sealed class GossipTests(ITestOutputHelper output)
         world.RunFor((12 * 1100) + Direct);
         Assert.Equal([(0, 6), (6, 0)], world.Changes.Select(change => (change.By, change.On)).Order());
         Assert.All(world.Changes, change => Assert.Equal(HealthState.Suspected, change.Kind));
+    });
+
+    [Fact]
+    public void Member_that_stays_down_should_get_few_heartbeats_and_be_trusted_when_it_returns() => ForSeeds(nodes: 24, run: world =>
+    {
+        for (var node = 12; node < 18; node++) world.Pause(node);
+        world.RunFor(20_000);
+        var heartbeats = 0;
+        for (var tick = 0; tick < 16; tick++)
+        {
+            world.RunFor(LivenessWorld.Settings.Interval);
+            heartbeats += world.LivenessOf(3).Recipients.Count(member => member == LivenessWorld.IdOf(14));
+            Assert.Contains(LivenessWorld.IdOf(14), world.LivenessOf(11).Recipients);
+            Assert.Equal(HealthState.Down, world.Verdict(3, 14));
+        }
+
+        Assert.InRange(heartbeats, 1, 3);
+        world.Resume(14);
+        world.RunFor(4000);
+        Assert.Equal(HealthState.Up, world.Verdict(3, 14));
     });
 
     [Fact]

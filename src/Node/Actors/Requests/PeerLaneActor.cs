@@ -377,9 +377,9 @@ internal sealed class PeerLaneActor : LaneActor
         _isRetired = _peer.IsRemovedFrom(ring);
         _peer.Member = ring.MemberOf(_peer.ReplicaId) ?? _peer.Member;
         _lane.PeerName = _peer.Name;
-        // Even an idle lane reports the new ring, and repeats the hello so that both ends check the ring's features and generation.
-        _frameSentAt = Now - LaneActivity.KeepAliveMilliseconds;
-        _handshake.RequireHello();
+        // An earlier release answers this node's polls with the whole ring, until the lane has reported the new epoch.
+        if (!_peers.Features.Knows(_peer.ReplicaId, NodeFeature.RingDeltas)) _frameSentAt = Now - LaneActivity.KeepAliveMilliseconds;
+        _handshake.OnRing(ring.Document);
         _lane.UseRing();
         _delivery.Flush();
     }
@@ -403,6 +403,7 @@ internal sealed class PeerLaneActor : LaneActor
 
         if (!IsOutboundOpen)
         {
+            if (_peers.Liveness.IsDormant(_peer.ReplicaId) && !_handshake.IsHelloDue(hasNews: true)) return;
             _address.Refresh();
             _handshake.SendHello(Self);
             return;

@@ -13,12 +13,19 @@ namespace AkkaKv.Node;
 /// member. That delivers the suspicion with retries, and also reveals how far a rack failure or a network partition extends.</para>
 /// <para>A node also probes the members in turn, as in SWIM (Das et al., 2002). This finds broken Akka connections between nodes that are
 /// not neighbors, and spreads suspicions that an alert has missed.</para>
+/// <para>A member that has long been silent is <b>dormant</b>, except for its neighbors: it gets only an occasional heartbeat until any
+/// message arrives from it.</para>
 /// <para>The nodes need not agree on the circle, because a member replies to the heartbeats of any node that it does not watch.</para>
 /// </remarks>
 internal sealed class HeartbeatSchedule(ReplicaId self, LivenessSettings settings)
 {
     /// <summary>One member is probed in turn every this many ticks.</summary>
     private const int TicksPerProbe = 4;
+
+    private const int TicksPerDormantHeartbeat = 8;
+
+    /// <summary>The downtime after which a member is dormant, in units of the time that a suspicion needs.</summary>
+    private const int DormantAfterSuspicions = 5;
 
     // The other members, starting with this node's successor.
     private (ReplicaId Replica, PeerEvidence Evidence)[] _circle = [];
@@ -69,7 +76,10 @@ internal sealed class HeartbeatSchedule(ReplicaId self, LivenessSettings setting
             var isWatched = isFullMesh || IsNeighbor(index) || evidence.NeedsWatching;
             // Only heartbeats carry suspicions and their refutations.
             evidence.Monitor.Tick(isWatched, mayUseLane: !hasSuspicions && !evidence.NeedsWatching, evidence.RespondedAt, now);
-            if (evidence.Monitor.IsHeartbeatDue) recipients.Add(replica);
+            var hasLongBeenSilent = evidence.DowntimeAt(now) > DormantAfterSuspicions * settings.SuspectAfter;
+            evidence.IsDormant = hasLongBeenSilent && !isFullMesh && !IsNeighbor(index);
+            var hasTurn = !evidence.IsDormant || (_ticks + index) % TicksPerDormantHeartbeat == 0;
+            if (evidence.Monitor.IsHeartbeatDue && hasTurn) recipients.Add(replica);
         }
 
         return recipients;

@@ -164,6 +164,12 @@ internal sealed class Liveness
         lock (_gate) return !_peers.TryGetValue(peer, out var evidence) || evidence.Monitor.IsMonitored(now);
     }
 
+    /// <summary>True if a member has been silent for so long that this node contacts it only occasionally.</summary>
+    public bool IsDormant(ReplicaId peer)
+    {
+        lock (_gate) return _peers.TryGetValue(peer, out var evidence) && evidence.IsDormant;
+    }
+
     /// <summary>What a member's lanes must add to their timeouts.</summary>
     public DelayAllowance AllowanceOf(ReplicaId peer, long now)
     {

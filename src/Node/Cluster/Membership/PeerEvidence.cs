@@ -76,6 +76,9 @@ internal sealed class PeerEvidence
     /// <summary>True while this node suspects the member.</summary>
     public bool IsSuspected { get; private set; }
 
+    /// <summary>See <see cref="HeartbeatSchedule"/>.</summary>
+    public bool IsDormant { get; set; }
+
     /// <summary>True if the member's latest heartbeat reports that it cannot reach this node.</summary>
     public bool SuspectsThisNode { get; set; }
 

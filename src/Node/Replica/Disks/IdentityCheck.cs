@@ -26,6 +26,8 @@ namespace AkkaKv.Node;
 /// <para>The timeout is not enough for strong keys: a stale disk has forgotten votes, so it could grant a lock twice. The replica votes
 /// only once the disk is <see cref="IsVerified">verified</see>, either by more than half of the other members or by a witness. A witness is
 /// a peer that was connected to the previous process until it exited, and therefore knows the disk's latest state.</para>
+/// <para>In a large cluster, only some members know that state (<see cref="DiskWatchers"/>). Only they can be witnesses, and without a
+/// witness, the confirmations of the others depend on theirs.</para>
 /// <para>Thread-safe.</para>
 /// </remarks>
 internal sealed class IdentityCheck
@@ -39,6 +41,7 @@ internal sealed class IdentityCheck
     private readonly UnverifiedProgress? _progress;
     private HashSet<ReplicaId>? _others;
     private HashSet<ReplicaId> _localOthers = [];
+    private volatile DiskWatchers? _watchers;
     private bool _hasWitness;
     private volatile bool _isVerified;
     private long? _startedAt;
@@ -92,16 +95,21 @@ internal sealed class IdentityCheck
     /// <summary>Sets the other members of the ring.</summary>
     /// <param name="others">All of them.</param>
     /// <param name="local">Those in this node's data center; null if the ring has only one.</param>
-    public void Use(IEnumerable<ReplicaId> others, IEnumerable<ReplicaId>? local = null)
+    /// <param name="watchers">Those that get all reports of this node's progress; null if every member does.</param>
+    public void Use(IEnumerable<ReplicaId> others, IEnumerable<ReplicaId>? local = null, DiskWatchers? watchers = null)
     {
         lock (_gate)
         {
             _others = [.. others];
             _localOthers = [.. local ?? []];
+            _watchers = watchers;
         }
 
         Evaluate();
     }
+
+    /// <summary>True if the next check relies on this member, so that it must get every report of progress.</summary>
+    public bool IsWatcher(ReplicaId member) => _watchers?.Contains(member) != false;
 
     /// <summary>Records that a peer has confirmed the disk.</summary>
     /// <param name="by">The peer.</param>
@@ -112,7 +120,7 @@ internal sealed class IdentityCheck
         {
             _confirmedBy.Add(by);
             // A witness only shows that the previous process had this disk, which proves nothing if that process was unverified.
-            _hasWitness |= isWitness && _progress is not { IsCarriedOver: true };
+            _hasWitness |= isWitness && IsWatcher(by) && _progress is not { IsCarriedOver: true };
             _objections.Remove(by);
             _outlivedBy.Remove(by);
         }
@@ -149,7 +157,10 @@ internal sealed class IdentityCheck
             if (_others is null) return;
             _startedAt ??= _time.GetTimestamp();
             if (_objections.Count > 0) return;
-            var hasMajority = _others.Count == 0 || _others.Count(_confirmedBy.Contains) > _others.Count / 2;
+            var confirmations = _watchers is { } watchers && !_hasWitness
+                ? watchers.CountValid(_confirmedBy)
+                : _others.Count(_confirmedBy.Contains);
+            var hasMajority = _others.Count == 0 || confirmations > _others.Count / 2;
             if (hasMajority || _hasWitness) _isVerified = true;
             var isConfirmedLocally = _hasWitness && _localOthers.Count(_confirmedBy.Contains) > _localOthers.Count / 2;
             if (hasMajority || isConfirmedLocally || _time.GetElapsedTime(_startedAt.Value) >= _timeout) _isConfirmed = true;

@@ -21,6 +21,9 @@ internal sealed class PeerHandshake(
     /// <summary>How often a lane that may not become idle repeats a hello that has nothing new.</summary>
     private const long UnchangedHelloMilliseconds = 10_000;
 
+    /// <summary>The time between reports to a peer that is not a watcher, for each member of the ring.</summary>
+    private const long RareProgressMillisecondsPerMember = 2_000;
+
     private readonly PeerDiskCheck _peerDisk = new(node, peers, peer, address, outbox);
     private readonly LocalDiskCheck _localDisk = new(node, disk, life, peer);
 
@@ -29,6 +32,7 @@ internal sealed class PeerHandshake(
     private ImmutableArray<StoreProgress> _reported = [];
     private bool _hasReportedSecondCopies;
     private bool _isReportConfirmed;
+    private RingDocument? _ring = node.Ring?.Document;
 
     /// <summary>The number of this node's event loops.</summary>
     public required int Loops { get; init; }
@@ -45,10 +49,17 @@ internal sealed class PeerHandshake(
 
     /// <summary>True if even an idle lane must send another hello.</summary>
     public bool HasNews =>
-        !MaySkipHellos || !_isReportConfirmed || !_reported.SequenceEqual(disk.Progress) || node.Clocks.NeedsRoundTrip(peer.ReplicaId)
+        !MaySkipHellos || !_isReportConfirmed || IsProgressDue() || node.Clocks.NeedsRoundTrip(peer.ReplicaId)
         || _hasReportedSecondCopies != peers.Features.SoleCopies.AreRuledOut;
 
-    public void RequireHello() => _isReportConfirmed = false;
+    /// <summary>Repeats the hello if a new ring changes what the two ends must check about each other.</summary>
+    public void OnRing(RingDocument ring)
+    {
+        var isSame = _ring is { } before && before.Generation == ring.Generation && before.Access.Mode == ring.Access.Mode
+            && before.Features.SequenceEqual(ring.Features);
+        if (!isSame) _isReportConfirmed = false;
+        _ring = ring;
+    }
 
     public bool IsHelloDue(bool hasNews) =>
         Monotonic.Milliseconds(node.Time) - _sentAt >= (hasNews ? ProgressMilliseconds : UnchangedHelloMilliseconds);
@@ -126,6 +137,17 @@ internal sealed class PeerHandshake(
         peers.Addresses.SetLanePort(peer.ReplicaId, hello.LanePort);
         peer.Process = hello.Process;
         node.Clocks.Observe(peer.ReplicaId, hello.PhysicalMilliseconds);
+    }
+
+    /// <summary>Only the <see cref="DiskWatchers"/> get every report, but all peers learn at once of a replaced store.</summary>
+    private bool IsProgressDue()
+    {
+        var progress = disk.Progress;
+        if (_reported.SequenceEqual(progress)) return false;
+        if (node.Ring is not { } ring || !GatedFeature.DiskWatchers.IsEnabledIn(ring.Document)) return true;
+        return disk.Identity.IsWatcher(peer.ReplicaId)
+            || !_reported.Select(store => store.Store).SequenceEqual(progress.Select(store => store.Store))
+            || Monotonic.Milliseconds(node.Time) - _sentAt >= ring.Members.Count() * RareProgressMillisecondsPerMember;
     }
 
     /// <summary>Returns the rejection for a hello; null if the hello is accepted.</summary>

@@ -151,7 +151,7 @@ internal sealed class NodeLifecycle
         if (before is not null) _context.Events.Add(before, ring);
         else WarmUp = Task.Run(() => CoordinatorWarmUp.Run(ring, RequestSettings.Of(_context.Settings, _disk.Memory, 1), _context.Time));
         var local = others.Where(member => ring.DataCenterOf(member) == ring.DataCenterOf(_context.Self));
-        _disk.Identity.Use(others, ring.DataCenters.Length > 1 ? local : null);
+        _disk.Identity.Use(others, ring.DataCenters.Length > 1 ? local : null, new DiskWatchers(ring, _context.Self));
         ServeIfConfirmed();
     }
 
