@@ -159,6 +159,26 @@ public sealed class GossipTests(ITestOutputHelper output)
     });
 
     [Fact]
+    public void Connection_should_be_reset_to_a_silent_member_but_not_to_a_starved_one() => ForSeeds(nodes: 12, run: world =>
+    {
+        var (starved, silent) = (1, 6);
+        var resets = new SilentNodes<ReplicaId>();
+        var reset = new List<ReplicaId>();
+        world.Pause(silent);
+        for (var tick = 0; tick < 144; tick++)
+        {
+            // The starved node runs for half a second in every three.
+            if (tick % 12 == 0) world.Pause(starved);
+            if (tick % 12 == 10) world.Resume(starved);
+            world.RunFor(LivenessWorld.Settings.Interval);
+            reset.AddRange(resets.Due(world.LivenessOf(0).Echoes(world.Now), world.Now));
+            if (tick >= 48) Assert.NotEqual(HealthState.Up, world.Verdict(0, starved));
+        }
+
+        Assert.Equal(Enumerable.Repeat(LivenessWorld.IdOf(silent), 3), reset);
+    });
+
+    [Fact]
     public void Released_nodes_should_keep_getting_regular_heartbeats()
     {
         var world = new LivenessWorld(seed: 1, nodes: 12, isReleased: node => node % 4 == 0) { CutsCloseLanes = false };

@@ -89,11 +89,8 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
         }
 
         // Lane traffic keeps a member up even if its Akka association is broken, but ring changes need the association.
-        var recipients = _liveness.Recipients;
-        var responding = recipients.Union(_others.Keys.Where(_liveness.IsDormant))
-            .Select(peer => (peer, _liveness.IsRoutable(peer) && _liveness.ExchangesHeartbeats(peer, now)));
-        foreach (var replica in _silent.Due(responding, now)) Reconnect(ring, replica);
-        foreach (var peer in recipients)
+        foreach (var replica in _silent.Due(_liveness.Echoes(now), now)) Reconnect(ring, replica);
+        foreach (var peer in _liveness.Recipients)
         {
             Send(peer, _liveness.HeartbeatFor(peer, now), akka);
             // An idle lane would take seconds to notice that it must send heartbeats too.

@@ -237,6 +237,20 @@ internal sealed class Liveness
         lock (_gate) return _peers.TryGetValue(peer, out var evidence) && evidence.ExchangesHeartbeats(now);
     }
 
+    /// <summary>The members that this node sends heartbeats to, and whether each echoes them, for <see cref="SilentNodes{T}"/>.</summary>
+    /// <remarks>
+    /// Lane traffic does not count, because lanes have their own connections. A suspicion does not count either: the echoes of an
+    /// overloaded member are late, but they prove that its Akka connection works.
+    /// </remarks>
+    public List<(ReplicaId Member, bool IsEchoing)> Echoes(long now)
+    {
+        lock (_gate)
+        {
+            var dormant = _peers.Keys.Where(peer => _peers[peer].IsDormant);
+            return [.. _recipients.Union(dormant).Select(peer => (peer, _peers.GetValueOrDefault(peer)?.ExchangesHeartbeats(now) == true))];
+        }
+    }
+
     /// <summary>A member's latest heartbeat; null if there was none.</summary>
     public SignOfLife? LatestOf(ReplicaId peer)
     {
