@@ -56,9 +56,9 @@ public sealed class RetriedWritePurgeTests
         for (var epoch = 0; epoch < Pruning.PruneFrom; epoch++)
         {
             var coordinator = _simulation.OwnersOf(Key)[0];
-            EventQueue.RunInline(coordinator.Crash);
+            coordinator.Crash();
             coordinator.Disk.Epoch++;
-            EventQueue.RunInline(coordinator.Start);
+            coordinator.Start();
             Send(WriteOf("second"));
         }
 

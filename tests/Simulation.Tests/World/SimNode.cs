@@ -136,7 +136,10 @@ internal sealed class SimNode : ICoordinatorPort
     /// <summary>False for a planted bug: the node takes over the hints of a lost or leaving member without storing any.</summary>
     public bool StoresLostHints { get; set; } = true;
 
-    public void Start()
+    /// <summary>Scenarios call this and the other methods that start or complete tasks outside of any event.</summary>
+    public void Start() => EventQueue.RunInline(StartProcess);
+
+    private void StartProcess()
     {
         if (IsRetired) return;
         var hasCrashed = Incarnation > 0 && !Disk.IsCleanlyStopped;
@@ -173,7 +176,9 @@ internal sealed class SimNode : ICoordinatorPort
     }
 
     /// <summary>Persists and adopts a committed ring.</summary>
-    public void TakeRing(Ring ring)
+    public void TakeRing(Ring ring) => EventQueue.RunInline(() => AdoptRing(ring));
+
+    private void AdoptRing(Ring ring)
     {
         if (ring.Epoch <= Ring.Epoch || !IsUp || IsPaused) return;
         if (Simulation.Trace.IsOn) Simulation.Trace.Add($"{this} goes by ring {ring.Epoch}");
@@ -244,8 +249,8 @@ internal sealed class SimNode : ICoordinatorPort
     public void Crash()
     {
         if (!IsUp) return;
-        Replica.Crash();
-        End();
+        EventQueue.RunInline(Replica.Crash);
+        EventQueue.RunInline(End);
         Simulation.Trace.Add($"{this} crashes");
     }
 
@@ -258,9 +263,9 @@ internal sealed class SimNode : ICoordinatorPort
     public void StopCleanly()
     {
         if (!IsUp) return;
-        Replica.Close();
+        EventQueue.RunInline(Replica.Close);
         Disk.IsCleanlyStopped = true;
-        End();
+        EventQueue.RunInline(End);
         Simulation.Trace.Add($"{this} stops");
     }
 
