@@ -98,7 +98,13 @@ public sealed class HttpAdminTests(SharedCluster shared)
         Assert.All((await TestCluster.StatusAsync(shared.Cluster[0])).GetProperty("members").EnumerateArray(), member => Assert.False(member.TryGetProperty("figures", out _)));
         foreach (var figures in new[] { "now", "history" })
         {
-            var members = (await shared.Http.GetAsync($"/cluster/status?figures={figures}")).Json.GetProperty("members").EnumerateArray().ToList();
+            // The node caches the reports, and omits those of members that were still starting or responded too late.
+            List<JsonElement> members = [];
+            await Eventually.HoldsAsync(async () =>
+            {
+                members = [.. (await shared.Http.GetAsync($"/cluster/status?figures={figures}")).Json.GetProperty("members").EnumerateArray()];
+                return members.TrueForAll(member => member.TryGetProperty("figures", out var all) && Figures.All(name => all.TryGetProperty(name, out _)));
+            }, "all members have reported their statistics");
             Assert.Equal(3, members.Count);
             foreach (var (member, node) in members.Zip(shared.Cluster.Nodes))
             {
