@@ -220,9 +220,9 @@ internal sealed class Simulation
         new(seed, faults, Names(nodes + spares), replicas, writeQuorum: 2, readQuorum: 2, bug, isTraced, isScripted: false, spares: spares, isModelled: isModelled,
             watches: watches, partitions: partitions, dataCenters: dataCenters, hasSpareSite: hasSpareSite, lanes: lanes);
 
-    /// <summary>A, B, C and so on.</summary>
+    /// <summary>A, B, C and so on, and numbers after Z.</summary>
     public static IReadOnlyList<string> Names(int count) =>
-        [.. Enumerable.Range(0, count).Select(place => ((char)('A' + place)).ToString())];
+        [.. Enumerable.Range(0, count).Select(place => place < 26 ? ((char)('A' + place)).ToString() : $"n{place}")];
 
     /// <summary>Runs a seed to completion. Throws <see cref="SimulationFault"/> on a violation.</summary>
     /// <returns>The coverage counters.</returns>
