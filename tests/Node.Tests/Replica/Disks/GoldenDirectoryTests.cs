@@ -46,6 +46,7 @@ public sealed class GoldenDirectoryTests
     [InlineData("5b5f64d9")]
     [InlineData("9e0339f2")]
     [InlineData("4492c05b")]
+    [InlineData("33b778c4")]
     public async Task Node_should_serve_everything_in_the_directory(string commit)
     {
         using var directory = new TempDirectory();
@@ -156,6 +157,13 @@ public sealed class GoldenDirectoryTests
                 break;
             case "4492c05b":
                 Assert.Equal("0.5.0", UpgradeLevel.Of(node.Running.Parts.Context.Ring!.Document)?.Version);
+                await CheckMergeableValuesAsync(node);
+                break;
+            case "33b778c4":
+                var ring = node.Running.Parts.Context.Ring!.Document;
+                Assert.Equal((16, PartitionSizing.Pinned), (ring.Partitions.Length, ring.PartitionSizing));
+                Assert.Null(await kv.GetAsync<string>("purged/1"));
+                for (var key = 0; key < 20; key++) Assert.Equal($"value-{key}", await kv.GetAsync<string>($"logged/{key}"));
                 await CheckMergeableValuesAsync(node);
                 break;
             case "65b98f7":
