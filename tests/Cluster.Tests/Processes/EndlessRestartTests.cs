@@ -83,9 +83,10 @@ public sealed class EndlessRestartTests(ITestOutputHelper output)
         });
         await AssertBackupAsync(cluster);
 
-        // Deletes that were retried keep their tombstones for a few minutes.
+        // A partition is not purged while less than a third of its records are tombstones, which leaves up to a tenth of these. The
+        // count also misses what a node purges while it stops.
         await Eventually.HoldsAsync(
-            Limit, () => Task.FromResult(Interlocked.Read(ref _purged) >= DeletedKeys * 9 / 10), "nine in ten tombstones are purged",
+            Limit, () => Task.FromResult(Interlocked.Read(ref _purged) >= DeletedKeys * 8 / 10), "eight in ten tombstones are purged",
             () => Task.FromResult($"{_purged} were purged during {_restarts} restarts"));
     }
 
