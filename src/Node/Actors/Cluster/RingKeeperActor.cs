@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Event;
@@ -24,7 +25,7 @@ namespace AkkaKv.Node;
 /// RingDecided                writes the ring to disk, then uses it
 /// RingDecidedHash            likewise, with the ring that this node has accepted; fetches any other
 /// RetrySave                  writes a ring that the disk has refused
-/// LaneHello                  from a node without a ring: the features of its release
+/// LaneHello                  from a node without a ring or a lane: the features of its release
 /// RingBehind                 fetches a newer ring from the peer that has it
 /// Tick                       polls the other nodes; more often without a ring, or while members are unreachable after startup
 /// </code>
@@ -64,7 +65,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     private readonly RingCache _rings = new();
     private readonly SpareSchedule _spare;
 
-    /// <summary>What members without a ring have just reported. They may have been rolled back since their lanes were last open.</summary>
+    /// <summary>What members have reported just before a query. They may have been rolled back since their lanes were last open.</summary>
     private readonly Dictionary<ReplicaId, bool> _acceptsDeltas = [];
     private (long Epoch, long At) _behindPoll;
 
@@ -204,7 +205,8 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         // Polling is frequent after startup. Skip reachable members, which have already reported their ring.
         var first = (int)(_ticks++ * ReachablePolls % Math.Max(1, reached.Count));
         var sample = reached.Skip(first).Concat(reached.Take(first)).Take(isDiscovering ? 0 : ReachablePolls).ToHashSet();
-        foreach (var address in others.Where(address => !reached.Contains(address) || sample.Contains(address))) Poll(address);
+        foreach (var address in others.Where(address => !reached.Contains(address) || sample.Contains(address)))
+            Poll(address, hasLane: reached.Contains(address));
         CorrectAddress();
         Timers.StartSingleTimer(nameof(Tick), Tick.Instance, isDiscovering ? TickInterval : QuietTickInterval);
     }
@@ -234,12 +236,13 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         Poll(behind.Peer);
     }
 
-    private void Poll(Address address)
+    private void Poll(Address address, bool hasLane = false)
     {
         if (address == _cluster.SelfAddress) return;
         if (_node.Ring is null) _unanswered.Add(address);
         var keeper = KeeperAt(address);
-        SendFeatures(keeper);
+        if (_node.Ring is null) SendFeatures(keeper);
+        else if (!hasLane) SendFeatures(keeper, _peers.Features.Reported);
         keeper.Tell(new RingQuery(_life.Card()));
     }
 
@@ -304,12 +307,14 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     private IControlMessage ResponseTo(ReplicaId caller)
     {
         if (OwnRing is not { } ring) return new RingAnswer(_life.Card(), [], ConnectedMembers: 0);
-        if (!_acceptsDeltas.Remove(caller, out var acceptsDeltas)) acceptsDeltas = AcceptsDeltas(caller);
+        var hasLane = _peers.States.TryGetValue(caller, out var peer) && peer is { IsOpen: true, IsOpenFromThere: true };
+        // Only an open lane shows that a member's stored features are current. One that was rolled back too late never opens one.
+        if (!_acceptsDeltas.Remove(caller, out var acceptsDeltas))
+            acceptsDeltas = AcceptsDeltas(caller) && (hasLane || _node.Ring?.MemberOf(caller) is null);
         if (acceptsDeltas) return new RingNotice(_life.Card(), ring.Version, []);
 
         // An earlier release needs the whole ring, unless its lane shows that it has it.
-        var hasIt = _peers.States.TryGetValue(caller, out var peer) && peer is { IsOpen: true, IsOpenFromThere: true }
-            && peer.RingEpoch >= ring.Version.Epoch;
+        var hasIt = hasLane && peer!.RingEpoch >= ring.Version.Epoch;
         return new RingAnswer(_life.Card(), hasIt ? [] : ring.Bytes, ConnectedMembers: 0);
     }
 
@@ -338,14 +343,18 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
 
     /// <summary>
     /// Tells another node the features of this node's release. This must precede the node's <see cref="MemberCard"/>, which has no field
-    /// for them. Only a node without a ring does this, because members send their features on their lanes. Older releases ignore the
-    /// message.
+    /// for them. Members send their features on their lanes, so they do this only for a query without one. The first release ignores
+    /// the message.
     /// </summary>
     private void SendFeatures(ICanTell keeper)
     {
-        if (_node.Ring is not null) return;
+        if (_node.Ring is null) SendFeatures(keeper, _peers.Features.Supported);
+    }
+
+    private void SendFeatures(ICanTell keeper, ImmutableArray<NodeFeature> features)
+    {
         var hello = new LaneHello(Guid.Empty, _node.Self, _node.Settings.Name, 0, 0, _disk.Directory.Starts);
-        keeper.Tell(hello with { Features = _peers.Features.Supported }, Self);
+        keeper.Tell(hello with { Features = features }, Self);
     }
 
     private void OnAnswer(RingAnswer answer)
