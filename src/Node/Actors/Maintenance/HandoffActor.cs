@@ -199,7 +199,8 @@ internal sealed class HandoffActor : ReceiveActor, IWithTimers, IDisposable
         {
             _node.Meters.HintsReplayed.Add(replayed.Records + replayed.CompanionHints);
             _log.Info("Replayed {0} hints to {1}", replayed.Records, target);
-            _node.Events.Add("hints-handed-over", $"{_node.Settings.Name} finished replaying hints to {target}");
+            var recipient = _node.Ring?.Members.Any(member => member.Name == target) == true ? target : $"the successors of {target}";
+            _node.Events.Add("hints-handed-over", $"{_node.Settings.Name} finished replaying hints to {recipient}");
         }
 
         if (replayed.Withheld > 0)

@@ -54,6 +54,9 @@ internal sealed record ClusterView(string Name, Ring Ring)
     /// <summary>The autoscaler's latest decision; null if there is none.</summary>
     public AutoscalerInfo? Autoscaler { get; init; }
 
+    /// <summary>True if automatic replacement is on, so that waiting nodes serve as spares.</summary>
+    public bool ReplacesMembers { get; init; }
+
     /// <summary>The restore that is running or was interrupted; null if there is none.</summary>
     public RestoreState? UnfinishedRestore { get; init; }
 
@@ -107,6 +110,7 @@ internal sealed record ClusterView(string Name, Ring Ring)
                 : null,
             Security = [.. SecurityOf(node, ring)],
             Replacement = node.Replacement.Latest ?? node.Reports.PeerReplacement,
+            ReplacesMembers = context.Settings.Cluster.ReplaceAfter is not null,
             Autoscaler = node.Autoscaler.Latest ?? node.Reports.PeerAutoscaler,
             UnfinishedRestore = node.Backups.LastRestore.Unfinished,
             Now = context.Time.GetUtcNow(),

@@ -187,7 +187,10 @@ internal static class Findings
     }
 
     private static IEnumerable<Finding> Waiting(ClusterView view) => view.Waiting.Select(node => new Finding(
-        "node-waits", node.Name, $"{node.Name} is waiting to join the ring.", "Stage the join, then commit it.")
+        "node-waits", node.Name, $"{node.Name} is waiting to join the ring.",
+        view.ReplacesMembers
+            ? "Leave it as a spare for automatic replacement, or stage its join and commit it."
+            : "Stage the join, then commit it.")
     {
         Since = node.Since,
         Command = $"akkakv cluster join {Quoted(node.Name)}",

@@ -28,5 +28,6 @@ internal static class ReplacementFindings
         "replacement-blocked", replacement.Member, $"{replacement.Member} cannot be replaced automatically: {replacement.Obstacle}.",
         replacement.NeedsSpare
             ? "Start a new node on its rack. An autoscaler does so after akkakv.cluster.replace-after."
-            : "Remove the cause, or replace the member yourself.");
+            : "Start the absent members if you can. Otherwise, replace each one that is permanently lost, with "
+                + $"akkakv cluster replace {Findings.Quoted(replacement.Member)} NODE --lost. Writes that only they hold are then lost.");
 }
