@@ -133,6 +133,14 @@ groups:
           summary: "{{ $labels.instance }} has an SSTable that cannot be compacted"
           description: Check the node's log and its disk. Run `akkakv verify` to list the corrupt blocks.
 
+      - alert: AkkaKvConsumerBehind
+        expr: min by (job, feed, consumer) (akkakv_feed_consumer_lag_seconds) > on (job, feed) group_left () (min by (job, feed) (akkakv_feed_covered_seconds) / 2)
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "The consumer {{ $labels.consumer }} is {{ $value | humanizeDuration }} behind"
+          description: It has used up half of its feed's retention, after which it must list all keys again. Run `akkakv status` for the next step.
+
       - alert: AkkaKvCertificateExpiring
         expr: akkakv_certificate_remaining_seconds < 30 * 86400 and akkakv_certificate_remaining_seconds < akkakv_certificate_lifetime_seconds / 4
         labels: { severity: warning }

@@ -3,6 +3,7 @@
 import * as api from './api.js';
 import { chart, Scale } from './charts.js';
 import { h, icon, patch, announce, show } from './dom.js';
+import { showFeeds } from './feeds.js';
 import { showFindings } from './findings.js';
 import { byName, bytes, count, duration, list, number, time } from './format.js';
 import { greatest, sum } from './history.js';
@@ -27,6 +28,7 @@ export class ClusterPage {
   #findings = h('section', { class: 'findings', 'aria-label': 'Findings' });
   #maintenance = h('dl', { class: 'maintenance' });
   #autoscaler = h('section', { 'aria-label': 'Autoscaler', hidden: true });
+  #feeds = h('section', { class: 'rules', 'aria-label': 'Feeds', hidden: true });
   #rules = h('section', { class: 'rules', 'aria-label': 'Consistency rules' });
   #events = h('section', { class: 'events', hidden: true });
   #legend = h('div', { class: 'legend' });
@@ -51,6 +53,7 @@ export class ClusterPage {
           h('section', { 'aria-label': 'Maintenance' }, this.#maintenance),
           this.#autoscaler,
           this.#rules,
+          this.#feeds,
           this.#events)));
     this.go(parameters);
   }
@@ -74,6 +77,8 @@ export class ClusterPage {
     this.#autoscaler.hidden = !status.autoscaler;
     patch(this.#autoscaler, status.autoscaler && autoscaler(status.autoscaler));
     patch(this.#rules, status.conflicts && showRules(status.conflicts));
+    this.#feeds.hidden = !status.feeds;
+    patch(this.#feeds, status.feeds && showFeeds(status));
     this.#events.hidden = live.events.length === 0;
     patch(this.#events, h('h2', {}, 'Recent events'),
       h('ol', {}, live.events.slice(0, EVENTS).map(({ at, text }) => h('li', {}, h('time', {}, time(at)), text))));

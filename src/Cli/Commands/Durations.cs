@@ -30,7 +30,7 @@ internal static class Durations
         },
     };
 
-    private static TimeSpan? TryParse(string text, TimeSpan limit)
+    public static TimeSpan? TryParse(string text, TimeSpan limit)
     {
         var (digits, unit) = text switch
         {

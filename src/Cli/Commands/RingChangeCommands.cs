@@ -31,6 +31,7 @@ internal static class RingChangeCommands
             ("policy", "strong (every read sees the latest write), ordinary or siblings, last-write-wins, "
                 + "keep-concurrent (a put without a context replaces nothing), or none to remove the rule")),
         Simple(terminal, "rules", "List the consistency rules.", HttpMethod.Get, "/cluster/rules"),
+        Feed(terminal),
         Simple(terminal, "plan", "Show the staged changes and their effect.", HttpMethod.Get, "/cluster/plan"),
         Simple(terminal, "clear", "Discard the staged changes.", HttpMethod.Post, "/cluster/plan:clear"),
         CommitCommand.Create(terminal),
@@ -89,6 +90,19 @@ internal static class RingChangeCommands
             $"/cluster/plan:replace?node={Uri.EscapeDataString(parsed.GetRequiredValue(node))}"
             + $"&with={Uri.EscapeDataString(parsed.GetRequiredValue(with))}"
             + (parsed.GetValue(lost) ? "&lost=true" : "")));
+    }
+
+    private static Command Feed(Terminal terminal)
+    {
+        var command = new Command("feed", "Stage a feed: the nodes log the changes to a key prefix, so that its watches can resume later.");
+        var prefix = new Argument<string>("prefix") { Description = "A key prefix, such as product/; '' for all keys" };
+        var retention = new Argument<string>("retention") { Description = "How long to keep changes, such as 24h; none drops the feed" };
+        var size = new Option<string?>("--max-size") { Description = "The size limit on each node; 4GiB by default", HelpName = "SIZE" };
+        command.Add(prefix);
+        command.Add(retention);
+        command.Add(size);
+        return WithRequest(terminal, command, parsed => (HttpMethod.Post, "/cluster/plan:feed?"
+            + FeedText.QueryOf(parsed.GetRequiredValue(prefix), parsed.GetRequiredValue(retention), parsed.GetValue(size))));
     }
 
     private static Command Replicas(Terminal terminal)

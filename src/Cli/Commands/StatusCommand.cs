@@ -77,6 +77,8 @@ internal static class StatusCommand
                 console.WriteLine(DataCenterText.Loss(loss));
             foreach (var line in Condition(status))
                 console.MarkupLine(line);
+            foreach (var line in FeedText.Describe(status))
+                console.WriteLine(line);
             if (status.Autoscaler is { } autoscaler)
                 Print(autoscaler, console);
         }

@@ -136,6 +136,9 @@ public enum NodeFeature
     /// <summary>A node accepts hashes and deltas in place of whole rings. No ring requires this feature.</summary>
     RingDeltas = 50,
 
+    /// <summary>A node keeps its change log on disk, and serves <see cref="MessageKind.ChangeRead"/>. No ring requires it.</summary>
+    ChangeLogs = 51,
+
     /// <summary>
     /// The stored formats of version 0.3.0. The ring requires this feature once the upgrade is finalized. Values from 100 are reserved for
     /// such levels.

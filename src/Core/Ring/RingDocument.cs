@@ -196,6 +196,9 @@ public sealed record RingDocument
     /// <summary>The autoscaler's limits, if an operator has overridden the settings.</summary>
     internal NodeLimits? NodeLimits { get; init; }
 
+    /// <summary>The prefixes whose changes are logged; the prefixes are distinct.</summary>
+    internal ImmutableArray<Feed> Feeds { get; init; } = [];
+
     /// <summary>A rule change that waits for transactions; null for none.</summary>
     internal DeferredRules? DeferredRules { get; init; }
 

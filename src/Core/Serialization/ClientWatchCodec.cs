@@ -13,6 +13,8 @@ internal static class ClientWatchCodec
         IncludesExisting = watch.IncludesExisting,
         OmitsValues = watch.OmitsValues,
         IgnoresExpiry = watch.IgnoresExpiry,
+        Part = (uint)watch.Part.Index,
+        Parts = (uint)watch.Part.Count,
         ResumeToken = watch.ResumeToken,
         Id = watch.Id,
     };
@@ -23,6 +25,7 @@ internal static class ClientWatchCodec
         IncludesExisting = wire.IncludesExisting,
         OmitsValues = wire.OmitsValues,
         IgnoresExpiry = wire.IgnoresExpiry,
+        Part = new KeyPart((int)wire.Part, (int)wire.Parts),
         ResumeToken = wire.ResumeToken,
         Id = wire.Id,
     };

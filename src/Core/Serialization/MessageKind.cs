@@ -221,6 +221,15 @@ public enum MessageKind
     /// <summary><see cref="Protocol.ChangeReplay"/>.</summary>
     ChangeReplay = 154,
 
+    /// <summary><see cref="Protocol.ChangeRead"/>.</summary>
+    ChangeRead = 155,
+
+    /// <summary><see cref="Protocol.ChangePage"/>.</summary>
+    ChangePage = 156,
+
+    /// <summary><see cref="Protocol.ChangeImport"/>.</summary>
+    ChangeImport = 157,
+
     /// <summary><see cref="Protocol.WatchKeys"/>.</summary>
     WatchKeys = 160,
 

@@ -28,11 +28,20 @@ internal static class ReplicaCodec
             SurveyEpoch = checked((long)wire.SurveyEpoch),
         };
 
-    public static Wire.ReplicaKeyScan ToWire(ReplicaKeyScan scan) =>
-        new() { From = Wrap(scan.From), Until = Wrap(scan.Until), LimitKeys = (uint)scan.LimitKeys, LimitBytes = (uint)scan.LimitBytes };
+    public static Wire.ReplicaKeyScan ToWire(ReplicaKeyScan scan) => new()
+    {
+        From = Wrap(scan.From),
+        Until = Wrap(scan.Until),
+        LimitKeys = (uint)scan.LimitKeys,
+        LimitBytes = (uint)scan.LimitBytes,
+        ExpiredSince = scan.ExpiredSince is { } since ? Math.Max(1, since) : 0,
+    };
 
     public static ReplicaKeyScan FromWire(Wire.ReplicaKeyScan wire) =>
-        new(wire.From.Memory, wire.Until.Memory, checked((int)wire.LimitKeys), checked((int)wire.LimitBytes));
+        new(wire.From.Memory, wire.Until.Memory, checked((int)wire.LimitKeys), checked((int)wire.LimitBytes))
+        {
+            ExpiredSince = wire.ExpiredSince == 0 ? null : wire.ExpiredSince,
+        };
 
     public static Wire.ReplicaKeys ToWire(ReplicaKeys page) => new()
     {

@@ -34,6 +34,7 @@ public static class RingCodec
             Replicas = (uint)dataCenter.Replicas,
         }));
         wire.ConflictRules.AddRange(ring.ConflictRules.Select(ToWire));
+        wire.Feeds.AddRange(ring.Feeds.Select(ToWire));
         if (ring.DeferredRules is { } deferred)
             wire.DeferredRules = new() { Rules = { deferred.Rules.Select(ToWire) }, KnownInEpoch = (ulong)deferred.KnownInEpoch };
         foreach (var partition in ring.Partitions)
@@ -69,6 +70,7 @@ public static class RingCodec
                 ContextKey = [.. wire.ContextKey.Span],
                 DataCenters = [.. wire.DataCenters.Select(wished => new DataCenterReplicas(wished.Name, (int)wished.Replicas))],
                 ConflictRules = [.. wire.ConflictRules.Select(FromWire)],
+                Feeds = [.. wire.Feeds.Select(FromWire)],
                 DeferredRules = wire.DeferredRules is { } next ? new([.. next.Rules.Select(FromWire)], (long)next.KnownInEpoch) : null,
                 Generation = (int)wire.Generation,
                 RevisionFloor = (long)wire.RevisionFloor,
@@ -93,6 +95,17 @@ public static class RingCodec
         new() { Prefix = ByteString.CopyFrom(rule.Prefix.AsSpan()), Policy = (uint)rule.Policy };
 
     private static ConflictRule FromWire(Wire.ConflictRule wire) => new([.. wire.Prefix.Span], (ConflictPolicy)wire.Policy);
+
+    private static Wire.Feed ToWire(Feed feed) => new()
+    {
+        Id = (ulong)feed.Id,
+        Prefix = ByteString.CopyFrom(feed.Prefix.AsSpan()),
+        RetentionMilliseconds = (ulong)feed.Retention.TotalMilliseconds,
+        LimitBytes = (ulong)feed.LimitBytes,
+    };
+
+    private static Feed FromWire(Wire.Feed wire) =>
+        new((long)wire.Id, [.. wire.Prefix.Span], TimeSpan.FromMilliseconds(wire.RetentionMilliseconds), (long)wire.LimitBytes);
 
     private static Wire.RingMember ToWire(RingMember member)
     {

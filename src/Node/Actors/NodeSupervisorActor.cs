@@ -101,8 +101,8 @@ internal sealed class NodeSupervisorActor : ReceiveActor
     /// <returns>The actors to which those lanes deliver.</returns>
     private LaneReceivers Start(IActorRef router)
     {
-        var changeLog = StartStores();
-        var replicas = StartRequestPath(router, changeLog);
+        StartStores();
+        var replicas = StartRequestPath(router);
         var repair = StartRepair(replicas);
         var streams = StartMoves(replicas, repair);
         StartBackups(replicas, repair, streams);
@@ -117,14 +117,12 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         };
     }
 
-    /// <summary>Starts the writer of each store. Returns the log to which they publish their changes.</summary>
-    private ChangeLog StartStores()
+    /// <summary>Starts the writer of each store.</summary>
+    private void StartStores()
     {
-        var changeLog = new ChangeLog(_node.Settings.Watch, _node.Time, Random.Shared);
-        var environment = StoreEnvironment.Of(_node, _disk, changeLog);
+        var environment = StoreEnvironment.Of(_node, _disk);
         _path.Replicas = [.. _disk.Stores.Select(_ => new LoopLocal<StoreReplica>())];
         _path.Stores = [.. Enumerable.Range(0, _disk.Stores.Length).Select(StartStore)];
-        return changeLog;
 
         IActorRef StartStore(int index)
         {
@@ -139,12 +137,12 @@ internal sealed class NodeSupervisorActor : ReceiveActor
     }
 
     /// <summary>Starts the actors that send requests. Returns the client through which background work sends its own.</summary>
-    private ReplicaClient StartRequestPath(IActorRef firstRouter, ChangeLog changeLog)
+    private ReplicaClient StartRequestPath(IActorRef firstRouter)
     {
         var traffic = _parts.Traffic;
         var loops = Enumerable.Range(0, traffic.LoopCount).ToList();
         _path.Coordinators = [.. loops.Select(StartCoordinator)];
-        _path.Watches = StartOnLoop(0, WatchActor.Props(_parts, _path, firstRouter, changeLog), "watches");
+        _path.Watches = StartOnLoop(0, WatchActor.Props(_parts, _path, firstRouter), "watches");
         _path.Routers = new Routers([firstRouter, .. loops.Skip(1).Select(StartRouter)], _disk.Stores.Length);
         var replicaClientActor = Context.ActorOf(ReplicaClientActor.Props(_node, traffic, _path), "questions");
         var replicas = new ReplicaClient(replicaClientActor, _node, _disk.Stores.Length, RequestTimeout);
@@ -182,7 +180,8 @@ internal sealed class NodeSupervisorActor : ReceiveActor
     {
         var moves = _parts.Moves;
         var streams = new NodeStreams(_node, _disk, _peers, _parts.Background, stage.Repair, replicas.AskAsync, moves.Log);
-        var changes = Context.ActorOf(RingChangesActor.Props(_node, _disk, _peers, moves, _parts.Repairs, _life.LeaveDrain), "changes");
+        var changes = Context.ActorOf(
+            RingChangesActor.Props(_node, _disk, _peers, moves, _parts.Repairs, _life.LeaveDrain, _parts.Watches), "changes");
         _parts.RingChanges.Attach(changes);
         var exchange = new DelegatingExchange(stage.Repair.Exchange, _peers, _disk.Hints, replicas.AskAsync, _node.Time);
         var transfers = Context.ActorOf(

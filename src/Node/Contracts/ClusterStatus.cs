@@ -75,6 +75,9 @@ internal sealed record ClusterStatus
     [Description("The latest successful backup. Absent if there has been none.")]
     public LastBackupInfo? LastBackup { get; set; }
 
+    [Description("Absent if no feed is declared.")]
+    public IReadOnlyList<FeedInfo>? Feeds { get; set; }
+
     [Description("Absent if the autoscaler is off, has not reported yet, or runs on an older release.")]
     public AutoscalerInfo? Autoscaler { get; set; }
 

@@ -64,6 +64,8 @@ internal sealed record GatedFeature(string Name, NodeFeature Level, string Descr
     public static GatedFeature RotatingMaintenance { get; } =
         Add("rotating-maintenance", NodeFeature.Version050, "Spreading the leaders of purges over the data centers");
 
+    public static GatedFeature Feeds { get; } = Add("feeds", NodeFeature.Version050, "Declaring a feed of the changes to a prefix");
+
     public static IReadOnlyList<GatedFeature> All => Registered;
 
     /// <summary>The error message for a request that needs this feature too early.</summary>

@@ -131,6 +131,7 @@ internal sealed class NodeRepair : IRecordWriter, IPurgeStore
     {
         Leaves = disk.Leaves.ElementAtOrDefault(store),
         Keys = disk.KeyIndexes[store],
+        Changes = disk.Changes,
     };
 
     /// <summary>Whether this node owns a partition, and in which ring; null if the range is not a partition of the local ring.</summary>

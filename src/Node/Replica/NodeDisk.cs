@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using System.IO.Hashing;
+using System.Runtime.InteropServices;
 using AkkaKv.Protocol;
 using AkkaKv.Storage;
 
@@ -57,6 +59,9 @@ internal sealed class NodeDisk : IAsyncDisposable
 
     /// <summary>The key index of each store.</summary>
     public ImmutableArray<KeyIndex> KeyIndexes { get; private set; } = [];
+
+    /// <summary>The log of the changes to watched keys and feeds.</summary>
+    public ChangeLog Changes { get; private set; } = null!;
 
     /// <summary>How the node's memory is divided.</summary>
     public required MemoryBudget Memory { get; init; }
@@ -205,6 +210,7 @@ internal sealed class NodeDisk : IAsyncDisposable
                 Leaves = [.. leaves],
                 LastChanges = budget.KeepsLastChanges ? new LastChanges(leaves[0].Shape) : null,
             };
+            disk.OpenChangeLog(ring, time);
             disk.StartKeyIndexes([.. keyIndexes.OfType<KeyIndex>()]);
             return disk;
         }
@@ -238,6 +244,7 @@ internal sealed class NodeDisk : IAsyncDisposable
             }
         }
 
+        Changes.PublishAll();
         Directory.Epochs.RaiseAll();
     }
 
@@ -278,9 +285,21 @@ internal sealed class NodeDisk : IAsyncDisposable
         return isClean;
     }
 
+    private void OpenChangeLog(RingDocument? ring, TimeProvider time)
+    {
+        var storesHash = XxHash3.HashToUInt64(MemoryMarshal.AsBytes(Directory.StoreIds.ToArray().AsSpan()));
+        var environment = new ChangeLogEnvironment(
+            Directory.ReplicaId, _settings.Watch, time, new ChangeStore(Stores), Directory.Starts, storesHash)
+        {
+            RunInBackground = work => Task.Run(work),
+        };
+        Changes = new ChangeLog(environment, ring is null ? null : new Ring(ring));
+    }
+
     private void StartKeyIndexes(ImmutableArray<KeyIndex> indexes)
     {
         KeyIndexes = indexes;
+        foreach (var index in indexes) index.IsWatched = Changes.IsWatched;
         foreach (var (index, store) in indexes.Zip(Stores)) index.Start(store.TakeSnapshot);
         _keyIndexWorker = new KeyIndexWorker(indexes, () => Gate.Ring() is { IsMoving: true }, () => KeyIndexBuildShare());
     }

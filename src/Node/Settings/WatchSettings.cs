@@ -9,7 +9,7 @@ public sealed record WatchSettings
     /// <summary>The memory limit, in bytes, of the events that this node keeps for its watchers.</summary>
     public required long BufferBytes { get; init; }
 
-    /// <summary>The memory limit, in bytes, of the log of this node's changes to watched prefixes.</summary>
+    /// <summary>The size limit, in bytes, of the log of this node's changes to watched prefixes.</summary>
     public required long LogBytes { get; init; }
 
     /// <summary>The maximum number of expiry times that this node tracks for its watchers.</summary>

@@ -19,7 +19,7 @@ internal static class ConfirmedWatch
         {
             var batch = Assert.IsType<WatchBatch>(await watch.ReadAsync(limit.Token));
             var token = ResumeToken.Parse(batch.ResumeToken, cluster, filter) as PrefixToken;
-            if (token?.Positions.Count(position => position > 0) == members) return watch;
+            if (token?.Positions.Count(position => position.Position > 0) == members) return watch;
         }
     }
 }

@@ -48,6 +48,9 @@ internal sealed class SimWatcher(Simulation simulation, string name, WatchKeys r
     /// <summary>Called for a key that the listing after a reset did not include.</summary>
     public Action<string> OnUnlisted { get; init; } = _ => { };
 
+    /// <summary>Called for each reset.</summary>
+    public Action<WatchResetReason> OnReset { get; init; } = _ => { };
+
     /// <summary>The values in the view, as text.</summary>
     public Dictionary<string, string> Values =>
         View.Where(entry => entry.Value is not null).ToDictionary(entry => entry.Key, entry => TextOf(entry.Value));
@@ -57,7 +60,7 @@ internal sealed class SimWatcher(Simulation simulation, string name, WatchKeys r
         : string.Join('|', row.Versions.Select(version => version.IsDeleted ? "-" : Encoding.UTF8.GetString(version.Value.Span)));
 
     public bool Matches(string key) => request.IsPrefix
-        ? key.StartsWith(Encoding.UTF8.GetString(request.Key.Span), StringComparison.Ordinal)
+        ? key.StartsWith(Encoding.UTF8.GetString(request.Key.Span), StringComparison.Ordinal) && request.Part.Contains(Encoding.UTF8.GetBytes(key))
         : key == Encoding.UTF8.GetString(request.Key.Span);
 
     public void Connect(SimNode node)
@@ -96,6 +99,7 @@ internal sealed class SimWatcher(Simulation simulation, string name, WatchKeys r
             case WatchReset reset:
                 simulation.Trace.Add($"{this} is reset: {reset.Reason}");
                 simulation.Checker.Cover($"reset: {reset.Reason}");
+                OnReset(reset.Reason);
                 (_unconfirmed, IsCaughtUp, IsComplete) = ([.. View.Keys], false, true);
                 break;
             case WatchCaughtUp:

@@ -1,4 +1,5 @@
 using AkkaKv.Protocol;
+using AkkaKv.Storage;
 
 namespace AkkaKv.Simulation.Tests;
 
@@ -29,7 +30,6 @@ internal sealed class SimWatches : IWatchPort
     {
         (_node, _shape) = (node, shape);
         var random = new Random(node.Simulation.Chance.Between(0, int.MaxValue - 1));
-        Log = new ChangeLog(shape.Settings, node.Time, random);
         _hub = new WatchHub(
             new WatchEnvironment(node.Id, shape.Settings, node.Time, random, node.IsReachable)
             {
@@ -42,7 +42,9 @@ internal sealed class SimWatches : IWatchPort
         _hub.UseRing(node.Ring);
     }
 
-    public ChangeLog Log { get; }
+    public ChangeLog Log { get; private set; } = null!;
+
+    public bool HasHandedOver => _hub.HasHandedOver;
 
     /// <summary>Set by a scenario: the members that this node believes to run an older release.</summary>
     public HashSet<ReplicaId> Released { get; } = [];
@@ -54,6 +56,25 @@ internal sealed class SimWatches : IWatchPort
     public int Requests { get; private set; }
 
     private long Now => Monotonic.Milliseconds(_node.Time);
+
+    public ChangeLog OpenLog(IStorageEngine engine)
+    {
+        var start = (ulong)_node.Incarnation + 1;
+        var environment = new ChangeLogEnvironment(_node.Id, _shape.Settings, _node.Time, new ChangeStore([engine]), start, StoresHash: 1)
+        {
+            RunInBackground = work => _node.Later(_node.Simulation.Chance.Between(10, 2_000), () => Run(work)),
+        };
+        Log = new ChangeLog(environment, _node.Ring);
+        _node.Later(10, () => UseRing(_node.Ring));
+        return Log;
+    }
+
+    public void UseRing(Ring ring)
+    {
+        Log.UseRing(ring);
+        Step(hub => hub.UseRing(ring));
+        SweepLog();
+    }
 
     /// <summary>Calls the hub as the actor does for one message.</summary>
     public void Step(Action<WatchHub> step)
@@ -68,8 +89,13 @@ internal sealed class SimWatches : IWatchPort
     /// <summary>Passes a request to this node's log.</summary>
     public void Serve(ChangeRequest request, Action<ReplicaReply> respond)
     {
-        Log.Handle(request, reply => _node.Later(10, () => respond(
-            _shape.Bug == WatchBug.LostChangesIgnored && request is ChangeReplay && reply is ReplicaRefusal ? new ReplicaKeys([], IsEnd: true) : reply)));
+        if (request is ChangeImport import)
+        {
+            _node.Simulation.Checker.Cover("log handed over");
+            if (_shape.Bug == WatchBug.InheritedLogDropped) request = import with { Rows = [] };
+        }
+
+        Log.Handle(request, reply => _node.Later(10, () => respond(Altered(request, reply))));
         SweepLog();
     }
 
@@ -97,6 +123,31 @@ internal sealed class SimWatches : IWatchPort
         _node.Later(10, () => Route(request, reply => _node.Later(10, () => OnResponse(number, reply))));
     }
 
+    private async void Run(Func<Task> work)
+    {
+        try
+        {
+            await work();
+        }
+        catch (Exception e)
+        {
+            _node.Simulation.Events.After(0, () => throw new SimulationFault($"The change log of {_node} failed: {e.Message}", e));
+        }
+    }
+
+    private ReplicaReply Altered(ChangeRequest request, ReplicaReply reply)
+    {
+        if (request is not ChangeRead read || reply is not ChangePage page) return reply;
+        if (!page.Changes.IsEmpty) _node.Simulation.Checker.Cover(read.Origin == _node.Id ? "log replayed" : "inherited log replayed");
+        if (page.HasGap) _node.Simulation.Checker.Cover("gap in a log");
+        return _shape.Bug switch
+        {
+            WatchBug.LostChangesIgnored => page with { HasGap = false },
+            WatchBug.ReplayEndsEarly => page with { NextTime = 0, Through = read.Until },
+            _ => page,
+        };
+    }
+
     private void Route(Get request, Action<ClientReply> respond)
     {
         _node.Router.Accept(request, new SimCaller(new Call { Request = request }, respond), request.Timeout);
@@ -119,7 +170,7 @@ internal sealed class SimWatches : IWatchPort
 
     private void SweepLog()
     {
-        if (_isSweepingLog || !Log.IsActive) return;
+        if (_isSweepingLog || !Log.NeedsSweep) return;
         _isSweepingLog = true;
         _node.Later(1_000_000, () =>
         {

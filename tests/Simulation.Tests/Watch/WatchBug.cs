@@ -11,9 +11,15 @@ public enum WatchBug
     /// <summary>A change of a strong key shows what the reporting owner has accepted.</summary>
     AcceptedValueShown,
 
-    /// <summary>A log that has lost a token's changes replays nothing instead of rejecting the token.</summary>
+    /// <summary>A log that has lost a token's changes does not report the gap.</summary>
     LostChangesIgnored,
 
     /// <summary>A token does not record when its watcher's values expire.</summary>
     ExpiryNotResumed,
+
+    /// <summary>A log claims that its first page is the last.</summary>
+    ReplayEndsEarly,
+
+    /// <summary>A member acknowledges the log of a leaving one without storing it.</summary>
+    InheritedLogDropped,
 }

@@ -36,7 +36,9 @@ internal sealed class WatchHistory(Simulation simulation)
         }
 
         if (IsStrong(key)) CheckChosen(watcher, key, row);
-        if (isKnown && (!Descends(key, row, last.Row) || (last.IsGone && Descends(key, last.Row, row))))
+        // A purge can prune the vector of an unchanged value.
+        var isPruned = isKnown && !last.IsGone && row.ETag == last.Row.ETag;
+        if (isKnown && !isPruned && (!Descends(key, row, last.Row) || (last.IsGone && Descends(key, last.Row, row))))
         {
             throw new SimulationFault(
                 $"{watcher} went back from {(last.IsGone ? "the deletion of " : "")}{last.Row.Version} to {row.Version} of {key}.");

@@ -7,7 +7,8 @@ namespace AkkaKv.Simulation.Tests;
 /// <summary>
 /// One seeded run of watchers of keys and prefixes. Clients write ordinary and strong keys at all consistency levels, with and without a
 /// TTL, while nodes fail and partitions move. Watchers are slow at times and move between nodes, and the buffers are often tiny.
-/// <see cref="WatchHistory"/> checks every event. Once the faults have healed, every watcher's view must equal the store.
+/// <see cref="WatchHistory"/> checks every event. Once the faults have healed, every watcher's view must equal the store. Half of the
+/// runs declare a feed, whose consumers pause for long times, and must never be reset.
 /// </summary>
 internal sealed class WatchRun
 {
@@ -22,8 +23,10 @@ internal sealed class WatchRun
     private readonly WatchBug _bug;
     private readonly double _ttlChance;
     private readonly int _writeEvery;
+    private readonly bool _hasFeed;
     private bool _isWriting = true;
     private bool _isHealed;
+    private bool _isPurged;
 
     private WatchRun(int seed, WatchBug bug, bool isTraced)
     {
@@ -32,9 +35,8 @@ internal sealed class WatchRun
         var faults = StrongShape.DrawFaults(shape);
         faults = faults with
         {
-            // Restarts reset the watchers, which would hide missed changes if they were too frequent.
-            CrashEveryMilliseconds = faults.CrashEveryMilliseconds * shape.OneOf([0, 1, 10]),
-            CleanStopEveryMilliseconds = faults.CleanStopEveryMilliseconds * shape.OneOf([0, 10]),
+            CrashEveryMilliseconds = faults.CrashEveryMilliseconds * shape.OneOf([0, 1, 1, 10]),
+            CleanStopEveryMilliseconds = faults.CleanStopEveryMilliseconds * shape.OneOf([0, 1, 10]),
             PauseEveryMilliseconds = shape.Of(0.1) ? 1_000 : 0,
             RingChangeEveryMilliseconds = spares > 0 ? shape.Between(100, 600) : 0,
         };
@@ -52,6 +54,8 @@ internal sealed class WatchRun
         (_bug, _ttlChance, _writeEvery) = (bug, shape.OneOf([0, 0.4]), shape.OneOf([5, 30, 100]));
         _history = new WatchHistory(Simulation);
         foreach (var node in Simulation.Nodes) node.Disk.OnPersisted = (rowKey, row) => _history.OnPersisted(node, rowKey, row);
+        _hasFeed = shape.Of(0.5);
+        if (_hasFeed) DeclareFeed(Simulation, "", TimeSpan.FromMinutes(2));
         if (shape.Of(0.3)) return;
         _keys.AddRange([$"{StrongPrefix}1", $"{StrongPrefix}2", $"{StrongPrefix}3"]);
         MakeStrong(Simulation, StrongPrefix);
@@ -84,9 +88,18 @@ internal sealed class WatchRun
         simulation.Ring = new Ring(document with
         {
             Epoch = document.Epoch + 1,
-            Features = [NodeFeature.StrongKeys],
+            Features = document.Needing(NodeFeature.StrongKeys).Features,
             ConflictRules = document.ConflictRules.Add(new ConflictRule([.. Encoding.UTF8.GetBytes(prefix)], ConflictPolicy.Strong)),
         });
+        foreach (var node in simulation.Nodes) node.TakeRing(simulation.Ring);
+    }
+
+    /// <summary>Finalizes the upgrade, and declares or drops a feed on all nodes at once.</summary>
+    public static void DeclareFeed(Simulation simulation, string prefix, TimeSpan? retention, long? limitBytes = null)
+    {
+        var finalized = simulation.Ring.Document.Needing(NodeFeature.Version040).Needing(NodeFeature.Version050);
+        var edit = new FeedEdit([.. Encoding.UTF8.GetBytes(prefix)], retention) { LimitBytes = limitBytes };
+        simulation.Ring = new Ring(edit.ApplyTo(finalized with { Epoch = finalized.Epoch + 1 }));
         foreach (var node in simulation.Nodes) node.TakeRing(simulation.Ring);
     }
 
@@ -95,11 +108,12 @@ internal sealed class WatchRun
     private void Run()
     {
         Simulation.Trace.Add($"{Simulation.Nodes.Length} nodes, N={Simulation.Ring.Document.Replicas}, {Simulation.Faults}, {Simulation.Watches}");
+        if (_hasFeed) StartConsumers();
         var faults = new FaultSchedule(Simulation);
         faults.Begin();
         Every(_writeEvery, () => _isWriting, Write);
         Every(50, () => !_isHealed, () => Chance.OneOf(Simulation.Nodes).TakeRing(Simulation.Ring));
-        for (var count = Chance.Between(2, 6); count > 0; count--) Simulation.Events.After(Chance.Between(0, 500_000), AddWatcher);
+        for (var count = Chance.Between(2, 6); count > 0; count--) Simulation.Events.After(Chance.Between(0, 500_000), () => AddWatcher(isConsumer: false));
         Simulation.Wait(Chance.Between(600, 2_000));
         _isWriting = false;
         Simulation.Wait(Chance.Between(0, 300));
@@ -110,6 +124,7 @@ internal sealed class WatchRun
         // The reads repair the replicas and decide unfinished proposals. A lost poll is noticed only after its hold time.
         Simulation.Wait(4_000);
         foreach (var key in _keys) Read(key);
+        if (_hasFeed) Purge();
         Simulation.Wait((int)ChangePoll.HoldMilliseconds + 6_000);
         var store = _keys.ToDictionary(key => key, Read);
         Simulation.Wait(1_000);
@@ -117,22 +132,62 @@ internal sealed class WatchRun
         CloseAll();
     }
 
-    private void AddWatcher()
+    /// <summary>They start in a healthy cluster, because the log of a member that is down at the start counts as a gap.</summary>
+    private void StartConsumers()
     {
-        var request = Chance.Of(0.3) ? new WatchKeys(Chance.OneOf(_keys)) : new WatchKeys(Chance.OneOf(["", "w/", "w/"])) { IsPrefix = true };
+        var faults = Simulation.Faults;
+        Simulation.Faults = Faults.None;
+        for (var count = Chance.Between(1, 3); count > 0; count--) AddWatcher(isConsumer: true);
+        Simulation.RunUntil(() => _watchers.TrueForAll(watcher => watcher.EstablishedAt is not null), "the consumers have started");
+        Simulation.Wait(50);
+        Simulation.Faults = faults;
+    }
+
+    /// <summary>Removes the tombstones, so that only the logs know of the deletions that paused consumers have missed.</summary>
+    private void Purge()
+    {
+        var ring = Simulation.Ring;
+        var rows = RecordCount();
+        foreach (var partition in _keys.Select(key => ring.PartitionOf(Simulation.TokenOf(key))).Distinct())
+        {
+            var leader = Simulation.NodeOf(ring.OwnerIdsOf(partition)[0]);
+            Task? purge = null;
+            leader.Later(10, () => purge = leader.Purger.Purge.RunAsync(partition, PurgeScope.All, default));
+            Simulation.RunUntil(() => purge is { IsCompleted: true }, "the purge has ended");
+        }
+
+        if (RecordCount() < rows) Cover("tombstone purged");
+        _isPurged = true;
+
+        int RecordCount() => Simulation.Members.Sum(node => node.Disk.Rows.Count);
+    }
+
+    private void AddWatcher(bool isConsumer)
+    {
+        var request = !isConsumer && Chance.Of(0.3)
+            ? new WatchKeys(Chance.OneOf(_keys))
+            : new WatchKeys(Chance.OneOf(["", "w/", "w/"])) { IsPrefix = true, Part = Chance.Of(0.3) ? new KeyPart(Chance.Between(0, 1), 2) : default };
         SimWatcher watcher = null!;
         watcher = new SimWatcher(Simulation, $"watcher {_watchers.Count + 1}", request with { IncludesExisting = Chance.Of(0.7) })
         {
             OnState = (key, row) => _history.OnState(watcher, key, row),
             OnUnlisted = key => _history.OnUnlisted(watcher, key),
+            OnReset = reason =>
+            {
+                // A member whose join is canceled takes its log with it.
+                if (isConsumer && !Simulation.Checker.Coverage.ContainsKey("join canceled"))
+                    throw new SimulationFault($"{watcher} was reset ({reason}), although its feed has all changes.");
+            },
         };
         var (slowChance, moveChance) = (Chance.OneOf([0, 0, 0.2]), Chance.OneOf([0, 0.05, 0.2]));
         watcher.Delay = () => !_isHealed && Chance.Of(slowChance) ? Chance.Between(10_000, 300_000) : 100;
         _watchers.Add(watcher);
+        var pausesUntilPurged = isConsumer && Chance.Of(0.4);
         Every(50, () => _watchers.Contains(watcher), () =>
         {
             if (watcher.Failure is { IsTransient: false } and not IndexNotReady) throw new SimulationFault($"{watcher} failed: {watcher.Failure.Message}");
-            if (!_isHealed && Chance.Of(moveChance)) watcher.Disconnect();
+            var isPaused = pausesUntilPurged && !_isPurged && watcher.EstablishedAt is not null;
+            if (isPaused || (!_isHealed && Chance.Of(moveChance))) watcher.Disconnect();
             else if (!watcher.IsConnected && Chance.Of(0.5)) Connect(watcher);
         });
     }
@@ -187,12 +242,14 @@ internal sealed class WatchRun
     {
         foreach (var watcher in _watchers) watcher.Disconnect();
         _watchers.Clear();
+        if (_hasFeed) DeclareFeed(Simulation, "", retention: null);
         Simulation.Wait(200_000);
         foreach (var node in Simulation.Members)
         {
             var isIdle = false;
             node.Watches!.Step(hub => isIdle = hub is { Count: 0, DueAt: long.MaxValue });
-            if (!isIdle || node.Watches.Log.IsActive) throw new SimulationFault($"{node} is still busy although nothing is watched.");
+            if (!isIdle || node.Watches.Log.NeedsSweep) throw new SimulationFault($"{node} is still busy although nothing is watched.");
+            if (node.Disk.All.Count(row => ChangeRows.Contains(row.Key)) > 1) throw new SimulationFault($"{node} has kept rows of its change log.");
         }
     }
 

@@ -81,18 +81,17 @@ public sealed class WatchScenarios
         var watcher = Watch(B, Prefix);
         var dot = new Dot(new VersionActor(VersionActor.Restore, 1), 1);
         var version = new Sibling { Dot = dot, WriteId = default, Timestamp = default, Value = "restored"u8.ToArray() };
-        using var load = A.Replica.CreateLoader(writer: null!, _ => DotSet.Empty).Begin(TokenRange.All);
+        using var load = A.Replica.CreateLoader(A.Mover.Repair, _ => DotSet.Empty).Begin(TokenRange.All);
         load.Add(RowKey.Of("w/1"u8), RecordCodec.Encode(new Record(VersionVector.Empty.With(dot), [version])), 0);
 
         _cluster.Events.After(0, () => _ = load.CommitAsync(default));
         _cluster.Wait(100);
 
-        Assert.Equal(1, _cluster.Checker.Coverage["row ingested"]);
         Assert.Equal("restored", watcher.Values["w/1"]);
     }
 
     [Fact]
-    public void Watch_should_resume_after_its_node_died_and_reset_once_when_that_node_returns()
+    public void Watch_should_resume_after_its_node_died_and_continue_when_that_node_returns()
     {
         WriteKeys(3);
         var watcher = Watch(A, Prefix);
@@ -111,7 +110,7 @@ public sealed class WatchScenarios
         A.Start();
         foreach (var node in _cluster.Nodes) node.Believe(A, isReachable: true);
         _cluster.Wait(60_000);
-        Assert.Equal([new WatchReset(WatchResetReason.ChangesLost)], watcher.Events.OfType<WatchReset>());
+        Assert.Empty(watcher.Events.OfType<WatchReset>());
         Assert.Equal((true, 602), (watcher.IsCaughtUp, watcher.Values.Count));
     }
 
@@ -240,9 +239,23 @@ public sealed class WatchScenarios
     }
 
     [Fact]
-    public void Slow_consumer_should_be_reset_without_affecting_the_others()
+    public void Slow_consumer_should_catch_up_from_the_logs()
     {
         _cluster = Start(WatchShape.Default.Settings with { BufferBytes = 8_000 });
+        var (slow, fast) = (Watch(A, Prefix), Watch(A, Prefix));
+        slow.Delay = () => 5_000_000;
+
+        WriteKeys(100);
+        slow.Delay = () => 100;
+        _cluster.Wait(6_000);
+
+        Assert.All([slow, fast], watcher => Assert.Equal((100, 101), (watcher.Values.Count, watcher.Events.Count)));
+    }
+
+    [Fact]
+    public void Consumer_that_is_slower_than_the_logs_should_be_reset_without_affecting_the_others()
+    {
+        _cluster = Start(WatchShape.Default.Settings with { BufferBytes = 8_000, LogBytes = 2_000 });
         var (slow, fast) = (Watch(A, Prefix), Watch(A, Prefix));
         slow.Delay = () => 5_000_000;
 

@@ -15,7 +15,8 @@ public sealed class WatchSimulationTests(ITestOutputHelper output)
     [Fact]
     public void Every_view_should_converge_on_the_store() => Seeds.Run(
         output, "watch", DefaultSeeds, (seed, trace) => WatchRun.Run(seed, trace: trace),
-        "view verified", "strong value shown", "resumed without a reset", "reset: TokenExpired", "reset: SlowConsumer", "reset: ChangesLost",
+        "view verified", "strong value shown", "resumed without a reset", "reset: TokenExpired", "tombstone purged", "log replayed",
+        "inherited log replayed", "gap in a log",
         "watch read needed a round", "partition pulled", "row ingested");
 
     [Theory]
@@ -23,6 +24,8 @@ public sealed class WatchSimulationTests(ITestOutputHelper output)
     [InlineData(WatchBug.AcceptedValueShown)]
     [InlineData(WatchBug.LostChangesIgnored)]
     [InlineData(WatchBug.ExpiryNotResumed)]
+    [InlineData(WatchBug.ReplayEndsEarly)]
+    [InlineData(WatchBug.InheritedLogDropped)]
     [Soak("ordinary-seeds")]
     public void Planted_bug_should_be_found(WatchBug bug) =>
         Seeds.Find(output, bug.ToString(), (1, SeedsForBugs), seed => WatchRun.Run(seed, bug));

@@ -80,7 +80,7 @@ internal sealed class SimDisk
     ];
 
     private IEnumerable<(KeyValuePair<byte[], Row> Row, ReplicaId Target, Token Token, ReadOnlyMemory<byte> Key)> HintRows =>
-        from row in _rows.Reverse().TakeWhile(row => row.Key.AsSpan().StartsWith(RowKey.End))
+        from row in _rows.Reverse().TakeWhile(row => row.Key.AsSpan().SequenceCompareTo(ChangeRows.End) >= 0)
         let hint = HintRow.TryRead(row.Key, out var target, out var token, out var key) ? (target, token, key) : default
         select (row, hint.target, hint.token, hint.key);
 

@@ -106,7 +106,8 @@ internal sealed class SimEngine(SimNode node) : IStorageEngine
 
     public IEnumerable<StorageRow> Scan(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until, ScanDirection direction = ScanDirection.Forward) =>
     [
-        .. node.Disk.All.Where(row => IsIn(row.Key, from, until)).Select(row => new StorageRow(row.Key, row.Value.Value)),
+        .. (direction == ScanDirection.Forward ? node.Disk.All : node.Disk.All.Reverse())
+            .Where(row => IsIn(row.Key, from, until)).Select(row => new StorageRow(row.Key, row.Value.Value)),
     ];
 
     public ISnapshot TakeSnapshot() => new Snapshot([.. Scan(default, default)]);

@@ -48,7 +48,9 @@ internal sealed class SimMover
     public MoveReport Report(bool isCompared)
     {
         var report = _moves.Report(_node.Id, _node.Replica.TakenEpoch, _node.Ring, _node.Replica.Hints, _ => isCompared);
-        return Simulation.HandsOver ? report : report with { HoldsOnlyItsOwn = isCompared };
+        if (!Simulation.HandsOver) report = report with { HoldsOnlyItsOwn = isCompared };
+        var holdsLog = _node.Watches is { HasHandedOver: false } && _node.Ring.IsDeparting(_node.Id);
+        return holdsLog ? report with { HoldsOnlyItsOwn = false } : report;
     }
 
     public override string ToString() => _moves.Report(_node.Id, 0).Detail;

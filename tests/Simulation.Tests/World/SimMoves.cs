@@ -93,6 +93,8 @@ internal sealed class SimMoves
         if (document.Partitions.Length > Document.Partitions.Length) _simulation.Checker.Cover("partitions cut");
         if (document.Partitions.Length < Document.Partitions.Length) _simulation.Checker.Cover("partitions joined");
         if (document.Replicas != Document.Replicas) _simulation.Checker.Cover("number of copies changed");
+        if (Document.Members.Zip(document.Members).Any(member => member is ({ State: RingMemberState.Joining }, { IsPresent: false })))
+            _simulation.Checker.Cover("join canceled");
         _simulation.Ring = ring;
         _simulation.Checker.Cover("ring changed");
         if (_simulation.Trace.IsOn)

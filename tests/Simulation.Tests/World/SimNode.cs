@@ -203,7 +203,7 @@ internal sealed class SimNode : ICoordinatorPort
         Queue.Ring = ring;
         Queue.Advance();
         Router.Ring = ring;
-        Watches?.Step(hub => hub.UseRing(ring));
+        Watches?.UseRing(ring);
         foreach (var lane in _lanes.Values.ToList()) lane.UseRing();
         ScheduleMoves();
         LookAfterHints();

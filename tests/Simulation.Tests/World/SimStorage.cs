@@ -40,7 +40,7 @@ internal class SimStorage : IStorePort, IStoreObserver
             },
             Observer = this,
             Space = node.Space,
-            Changes = node.Watches?.Log,
+            Changes = node.Watches?.OpenLog(Engine),
             TransactionRows = TransactionRows,
         };
         _replica.SetRing(node.Ring);
@@ -119,7 +119,9 @@ internal class SimStorage : IStorePort, IStoreObserver
     /// <param name="ingests">False to merge all rows.</param>
     public BulkLoader CreateLoader(IRecordWriter writer, Func<StorageRow, DotSet> known, bool ingests = true) => new(writer, Purges)
     {
-        Targets = ingests ? [new IngestionTarget((_, _) => Engine.BeginIngestion(known), _merge, SendAsync, () => Node.Ring.Epoch)] : [],
+        Targets = ingests
+            ? [new IngestionTarget((_, _) => Engine.BeginIngestion(known), _merge, SendAsync, () => Node.Ring.Epoch) { Changes = _replica.Changes }]
+            : [],
         Limits = new LoadLimits { MinimumTableBytes = 0, TableRows = 3 },
     };
 
@@ -207,7 +209,7 @@ internal class SimStorage : IStorePort, IStoreObserver
             _committing = null;
             Step(() => _replica.OnCommitCompleted(null));
         });
-        foreach (var (key, row) in rows.Where(row => row.Key.AsSpan().StartsWith(RowKey.End)))
+        foreach (var (key, row) in rows.Where(row => row.Key.AsSpan().StartsWith(RowKey.End) && !ChangeRows.Contains(row.Key)))
         {
             if (row is not null && HintRow.TryReadValue(row.Value, out var hint)) Simulation.Checker.Cover(hint.CopyBytes == 0 ? "hint at an owner" : "hint with a copy");
             Node.LookAfterHints();

@@ -35,6 +35,9 @@ public sealed record WatchKeys : IWatchCommand
     /// <summary>True if no value with the prefix has a time to live, so that the node need not list it to learn of expiries.</summary>
     internal bool IgnoresExpiry { get; init; }
 
+    /// <summary>Limits the watch of a prefix to some of its keys. Releases up to 0.4.0 ignore it.</summary>
+    internal KeyPart Part { get; init; }
+
     /// <summary>
     /// The last <see cref="WatchBatch.ResumeToken"/> of an earlier watch of the same key or prefix, from any node; empty for a new watch.
     /// </summary>
@@ -80,13 +83,13 @@ public sealed record WatchCaughtUp : WatchEvent;
 /// <summary>The causes of a <see cref="WatchReset"/>. The numeric values are part of the wire format.</summary>
 public enum WatchResetReason
 {
-    /// <summary>The nodes no longer have all changes since the resume token, or the token was issued during a listing.</summary>
+    /// <summary>The nodes no longer have all changes since the resume token, or it was issued during the listing after a reset.</summary>
     TokenExpired = 0,
 
-    /// <summary>The watcher did not read its events fast enough.</summary>
+    /// <summary>The watcher read its events so slowly that the nodes no longer have the changes that it lacks.</summary>
     SlowConsumer = 1,
 
-    /// <summary>Changes were lost between the nodes, for example because a node restarted or joined.</summary>
+    /// <summary>All logs of some keys were lost, a rule for the keys has changed, or the cluster was recovered.</summary>
     ChangesLost = 2,
 }
 

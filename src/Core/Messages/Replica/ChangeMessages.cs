@@ -42,15 +42,53 @@ internal sealed record ChangePoll(ulong Session, long After) : ChangeRequest
 /// <param name="Position">The position in the node's change log.</param>
 /// <param name="Key">The key.</param>
 /// <param name="Hash">The record's hash; 0 if unknown.</param>
-internal sealed record CommittedChange(long Position, ReadOnlyMemory<byte> Key, ulong Hash);
+internal sealed record CommittedChange(long Position, ReadOnlyMemory<byte> Key, ulong Hash)
+{
+    /// <summary>When it was committed, in Unix milliseconds. Only set in a <see cref="ChangePage"/>.</summary>
+    public long Time { get; init; }
+}
 
 /// <summary>The next changes of a session, in the order of their positions.</summary>
 /// <param name="Changes">The changes.</param>
 /// <param name="Through">The session has no other change up to this position.</param>
 internal sealed record ChangeBatch(ImmutableArray<CommittedChange> Changes, long Through) : ReplicaReply;
 
-/// <summary>Requests a page of the keys that have changed since a position. The response is <see cref="ReplicaKeys"/>.</summary>
+/// <summary>How releases up to 0.4.0 resume a watch. Later ones reject it, which resets the watch.</summary>
 /// <param name="Prefix">A prefix that some session subscribes to, or did recently.</param>
 /// <param name="After">The position.</param>
 /// <param name="From">The first key of the page.</param>
 internal sealed record ChangeReplay(ReadOnlyMemory<byte> Prefix, long After, ReadOnlyMemory<byte> From) : ChangeRequest;
+
+/// <summary>
+/// Requests logged changes in order. The response is <see cref="ChangePage"/>. The receiver must support
+/// <see cref="NodeFeature.ChangeLogs"/>.
+/// </summary>
+/// <param name="Prefix">The prefix of the keys.</param>
+/// <param name="Origin">The member that logged the changes: the receiver, or a former member whose log it may have inherited.</param>
+/// <param name="After">The position after which to read.</param>
+/// <param name="Until">The last position to read, which the origin has published.</param>
+/// <param name="Limit">The maximum number of changes.</param>
+internal sealed record ChangeRead(ReadOnlyMemory<byte> Prefix, ReplicaId Origin, long After, long Until, int Limit) : ChangeRequest
+{
+    public KeyPart Part { get; init; }
+}
+
+/// <summary>The response to <see cref="ChangeRead"/>.</summary>
+/// <param name="Changes">The changes, in the order of their positions.</param>
+/// <param name="Through">The position after which the next page begins.</param>
+internal sealed record ChangePage(ImmutableArray<CommittedChange> Changes, long Through) : ReplicaReply
+{
+    /// <summary>When the log's next change was committed, in Unix milliseconds; 0 if this is the last page.</summary>
+    public long NextTime { get; init; }
+
+    /// <summary>True if the log may lack some of the requested changes.</summary>
+    public bool HasGap { get; init; }
+
+    public bool IsEnd => NextTime == 0;
+}
+
+/// <summary>A row of a change log, as it is stored.</summary>
+internal sealed record ChangeLogRow(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value);
+
+/// <summary>Asks a member to keep the next rows of a leaving member's log. The response is <see cref="ReplicaStored"/>.</summary>
+internal sealed record ChangeImport(ImmutableArray<ChangeLogRow> Rows) : ChangeRequest;

@@ -17,6 +17,9 @@ internal sealed record ReplicaKeyScan(ReadOnlyMemory<byte> From, ReadOnlyMemory<
 
     /// <summary>The receiver lowers a larger <see cref="LimitBytes"/> to this value.</summary>
     public const int MaximumBytes = 256 * 1024;
+
+    /// <summary>Also requests the keys whose values have expired since this Unix time, in milliseconds; null for none.</summary>
+    public long? ExpiredSince { get; init; }
 }
 
 /// <summary>

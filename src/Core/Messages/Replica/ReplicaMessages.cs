@@ -52,6 +52,9 @@ public sealed record ReplicaStore(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte>
     /// </summary>
     public ReplicaId HintFor { get; init; }
 
+    /// <summary>True if a move or a rebuild copies the record from an owner, so that watchers need no report. Not serialized.</summary>
+    internal bool IsCopy { get; init; }
+
     /// <summary>
     /// The purge number of the key's partition under which the sender read the record. The receiver rejects a number older than its own.
     /// </summary>

@@ -44,6 +44,7 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
     private readonly NodeMoves _moves;
     private readonly RepairLog _repairs;
     private readonly LeaveDrain _drain;
+    private readonly WatchHandle _watches;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Queue<(RingProposal Proposal, long Deadline)> _waiting = new();
     private readonly MoveReports _reports = new();
@@ -66,8 +67,10 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
     /// <summary>True if the current ring has fewer replicas of some partitions than it could have.</summary>
     private bool _lacksReplicas;
 
-    public RingChangesActor(NodeContext node, NodeDisk disk, PeerTable peers, NodeMoves moves, RepairLog repairs, LeaveDrain drain)
+    public RingChangesActor(
+        NodeContext node, NodeDisk disk, PeerTable peers, NodeMoves moves, RepairLog repairs, LeaveDrain drain, WatchHandle watches)
     {
+        _watches = watches;
         _node = node;
         _disk = disk;
         _peers = peers;
@@ -105,8 +108,9 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
 
     private long Now => Monotonic.Milliseconds(_node.Time);
 
-    public static Props Props(NodeContext node, NodeDisk disk, PeerTable peers, NodeMoves moves, RepairLog repairs, LeaveDrain drain) =>
-        Akka.Actor.Props.Create(() => new RingChangesActor(node, disk, peers, moves, repairs, drain));
+    public static Props Props(
+        NodeContext node, NodeDisk disk, PeerTable peers, NodeMoves moves, RepairLog repairs, LeaveDrain drain, WatchHandle watches) =>
+        Akka.Actor.Props.Create(() => new RingChangesActor(node, disk, peers, moves, repairs, drain, watches));
 
     /// <inheritdoc/>
     protected override void PreStart() => StartSteps();
@@ -317,7 +321,8 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
     private MoveReport OwnReport()
     {
         var report = _moves.Report(_node.Self, _disk.AppliedRing.Epoch, _node.Ring, _disk.Hints, _repairs.IsComparedSince);
-        return _drain.IsPending ? report with { HoldsOnlyItsOwn = false } : report;
+        var holdsLog = _node.Ring is { } ring && ring.IsDeparting(_node.Self) && !_watches.HasHandedOver;
+        return _drain.IsPending || holdsLog ? report with { HoldsOnlyItsOwn = false } : report;
     }
 
     /// <summary>True while partitions move, members join or leave, or rules change, so that a next step may be due.</summary>

@@ -109,7 +109,7 @@ internal sealed class StorageActor : ActorBase, IStorePort
 
     private sealed record Committed(StorageActor Owner, Exception? Failure);
 
-    private sealed record Ingested(Exception? Failure);
+    private sealed record Ingested(StorageActor Owner, Exception? Failure);
 
     private sealed record MetadataWritten(StorageActor Owner, Action<Exception?> Completed, Exception? Failure);
 
@@ -159,10 +159,14 @@ internal sealed class StorageActor : ActorBase, IStorePort
             // A commit of the instance that ran before a restart. It has changed rows that this instance may have cached.
             case Committed earlier when earlier.Owner != this:
                 _replica.Cache.Clear();
-                _replica.Changes?.Invalidate();
+                earlier.Owner._replica.PublishOldest();
                 break;
             case Committed committed:
                 _replica.OnCommitCompleted(committed.Failure);
+                break;
+            case Ingested earlier when earlier.Owner != this:
+                _replica.Cache.Clear();
+                earlier.Owner._replica.PublishOldest();
                 break;
             case Ingested ingested:
                 _replica.OnIngested(ingested.Failure);
@@ -216,7 +220,7 @@ internal sealed class StorageActor : ActorBase, IStorePort
 
     /// <summary>The commit may throw at once, if the sender has timed out and disposed of the ingestion.</summary>
     void IStorePort.Ingest(IIngestion ingestion) => Task.Run(ingestion.CommitAsync).ContinueWith(
-        committed => _self.Tell(new Ingested(committed.Exception?.GetBaseException()), _self), TaskScheduler.Default);
+        committed => _self.Tell(new Ingested(this, committed.Exception?.GetBaseException()), _self), TaskScheduler.Default);
 
     void IStorePort.WriteMetadata(Action write, Action<Exception?> completed) => _metadata.RunAsync(write).ContinueWith(
         written => _self.Tell(new MetadataWritten(this, completed, written.Exception?.GetBaseException()), _self), TaskScheduler.Default);

@@ -44,20 +44,20 @@ internal sealed class WatchActor : ActorBase, IWatchPort
     /// <param name="parts">The node.</param>
     /// <param name="path">The node's coordinators and lanes.</param>
     /// <param name="router">The node's router.</param>
-    /// <param name="log">The log to which the node's stores publish.</param>
-    public WatchActor(NodeParts parts, RequestPath path, IActorRef router, ChangeLog log)
+    public WatchActor(NodeParts parts, RequestPath path, IActorRef router)
     {
         var (node, peers, life) = (parts.Context, parts.Peers, parts.Lifecycle);
         _mark = parts.Traffic.NewMark(path.Senders.Register(Self));
         _handle = parts.Watches;
         _path = path;
         _router = router;
-        _log = log;
+        _log = parts.Disk.Changes;
         _self = Self;
         _members = new ReplicaSender(path, node.Self, _self);
         _environment = new WatchEnvironment(node.Self, node.Settings.Watch, node.Time, Random.Shared, peers.IsReachable)
         {
             SupportsWatch = member => peers.Features.Knows(member, NodeFeature.Watch),
+            KeepsChanges = member => member == node.Self || peers.Features.Knows(member, NodeFeature.ChangeLogs),
             IsReachableFrom = (peer, member) => peers.Liveness.IsReachableFrom(peer, member, Monotonic.Milliseconds(node.Time)),
             CheckReadiness = () => life.Phase == NodePhase.Stopping ? new NotReady("it is stopping")
                 : node.Ring is null ? new NotReady($"it is waiting for {life.WaitingFor}")
@@ -67,7 +67,7 @@ internal sealed class WatchActor : ActorBase, IWatchPort
             Meters = node.Meters,
         };
         _hub = new WatchHub(_environment, this);
-        if (node.Ring is { } ring) _hub.UseRing(ring);
+        if (node.Ring is { } ring) UseRing(ring);
     }
 
     private sealed class Commands : IDeadLetterSuppression
@@ -77,8 +77,8 @@ internal sealed class WatchActor : ActorBase, IWatchPort
 
     private sealed record Tick(long At) : IDeadLetterSuppression;
 
-    public static Props Props(NodeParts parts, RequestPath path, IActorRef router, ChangeLog log) =>
-        Akka.Actor.Props.Create(() => new WatchActor(parts, path, router, log));
+    public static Props Props(NodeParts parts, RequestPath path, IActorRef router) =>
+        Akka.Actor.Props.Create(() => new WatchActor(parts, path, router));
 
     void IWatchPort.Send(ReplicaId member, ulong number, ChangeRequest request, long deadline) =>
         _members.Enqueue(member, _mark | number, request, deadline, long.MaxValue);
@@ -89,7 +89,12 @@ internal sealed class WatchActor : ActorBase, IWatchPort
     void IWatchPort.Route(ulong number, Get request) => _router.Tell(new RouterRequest(_mark | number, request, request.Timeout), _self);
 
     /// <inheritdoc/>
-    protected override void PreStart() => _handle.Attach(() => _self.Tell(Commands.Instance, ActorRefs.NoSender));
+    protected override void PreStart()
+    {
+        _handle.Attach(() => _self.Tell(Commands.Instance, ActorRefs.NoSender));
+        // The log and a handover may need timers even if no watch is ever opened.
+        _self.Tell(new Tick(_tickAt), _self);
+    }
 
     /// <inheritdoc/>
     protected override void PostStop()
@@ -126,7 +131,7 @@ internal sealed class WatchActor : ActorBase, IWatchPort
                 if (tick.At == _tickAt) _tickAt = long.MaxValue;
                 break;
             case RingChanged changed:
-                _hub.UseRing(changed.Ring);
+                UseRing(changed.Ring);
                 break;
             case PeerLost lost:
                 _hub.OnPeerLost(lost.Replica);
@@ -138,11 +143,17 @@ internal sealed class WatchActor : ActorBase, IWatchPort
         _hub.Flush();
         _members.Flush();
         _toCoordinators.Flush(_self);
-        _handle.Count = _hub.Count;
+        (_handle.Count, _handle.HasHandedOver) = (_hub.Count, _hub.HasHandedOver);
         Respond();
         SweepLog();
         ScheduleTick();
         return true;
+    }
+
+    private void UseRing(Ring ring)
+    {
+        _log.UseRing(ring);
+        _hub.UseRing(ring);
     }
 
     private void OnResponse(WorkResponse response)
@@ -200,14 +211,14 @@ internal sealed class WatchActor : ActorBase, IWatchPort
 
     private void SweepLog()
     {
-        if (!_log.IsActive || _environment.Now < _logSweepAt) return;
+        if (_environment.Now < _logSweepAt || !_log.NeedsSweep) return;
         _logSweepAt = _environment.Now + LogSweepMilliseconds;
         _log.Sweep();
     }
 
     private void ScheduleTick()
     {
-        var due = Math.Min(_hub.DueAt, _log.IsActive ? _logSweepAt : long.MaxValue);
+        var due = Math.Min(_hub.DueAt, _log.NeedsSweep ? _logSweepAt : long.MaxValue);
         if (due >= _tickAt) return;
         var (tick, delay) = (new Tick(_tickAt = due), (int)Math.Max(1, due - _environment.Now));
         if (EventLoop.Current is { } loop) loop.PostAfter(delay, message => _self.Tell(message, _self), tick);

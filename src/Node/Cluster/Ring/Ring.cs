@@ -280,6 +280,10 @@ internal sealed class Ring
     /// <summary>The state of a replica; null if the replica was never a member.</summary>
     public RingMemberState? StateOf(ReplicaId replica) => _members.TryGetValue(replica, out var member) ? member.State : null;
 
+    /// <summary>True if a member is leaving, and no partition needs it as an owner anymore.</summary>
+    public bool IsDeparting(ReplicaId member) => StateOf(member) == RingMemberState.Leaving
+        && !Enumerable.Range(0, Document.Partitions.Length).Any(partition => WriteOwnerIdsOf(partition).Contains(member));
+
     /// <summary>
     /// True if the most recent member with this name has left the ring. Its process may be restarted, as Kubernetes does whenever a pod
     /// exits. The node then has a new replica ID and joins only with an operator's approval.

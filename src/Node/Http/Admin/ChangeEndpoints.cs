@@ -42,6 +42,14 @@ internal static class ChangeEndpoints
             Required("prefix", "The key prefix. The empty prefix sets the default."),
             Required("policy", "strong, siblings (or ordinary), last-write-wins, keep-concurrent, or none to remove the rule."),
         ]),
+        Plan("POST /cluster/plan:feed", RouteRule.Admin,
+            (request, node, ring) => FeedStaging.Stage(request, PrefixOf(TargetOf(request.HttpContext, "/cluster/plan:feed")), node, ring),
+            "stageFeed", "Stage a feed of the changes to a key prefix", () =>
+            [
+                Required("prefix", "The key prefix. The empty prefix matches all keys."),
+                Required("retention", "How long to keep changes, in seconds, or none to drop the feed."),
+                new("maxBytes", "The size limit of the log on each node. The default is 4 GiB.", ApiType.Integer),
+            ]),
         Change("POST /cluster/commit", CommitAsync,
             "commit", "Commit the changes staged on this node", () => []),
         Change("POST /cluster/moves:cancel", (http, node, _) => node.RingChanges.ProposeAsync(CancelMoves, http.RequestAborted),
@@ -251,16 +259,25 @@ internal static class ChangeEndpoints
     private static string Text(HttpRequest request, string name) =>
         request.Query[name].ToString() is { Length: > 0 } text ? text : throw new BadHttpInput($"'{name}' is missing.");
 
-    /// <summary>
-    /// Parses a rule edit. Like a key, the prefix can contain any bytes; it can also be empty. The policy <c>none</c> removes the rule.
-    /// </summary>
+    private static RequestTarget TargetOf(HttpContext http, string path) =>
+        RequestTarget.TryParse(http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget, path, out var target, out var error)
+            ? target
+            : throw new BadHttpInput(error);
+
+    /// <summary>Like a key, a prefix can contain any bytes. It can also be empty.</summary>
+    private static byte[] PrefixOf(RequestTarget target)
+    {
+        var prefix = target.BytesOf("prefix") ?? throw new BadHttpInput("'prefix' is missing.");
+        return prefix.Length <= KeyLimits.MaximumBytes
+            ? prefix
+            : throw new BadHttpInput($"'prefix' exceeds the maximum key length of {KeyLimits.MaximumBytes} bytes.");
+    }
+
+    /// <summary>Parses a rule edit. The policy <c>none</c> removes the rule.</summary>
     private static RuleEdit Rule(HttpContext http)
     {
-        var raw = http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
-        if (!RequestTarget.TryParse(raw, "/cluster/plan:rule", out var target, out var error)) throw new BadHttpInput(error);
-        var prefix = target.BytesOf("prefix") ?? throw new BadHttpInput("'prefix' is missing.");
-        if (prefix.Length > KeyLimits.MaximumBytes)
-            throw new BadHttpInput($"'prefix' exceeds the maximum key length of {KeyLimits.MaximumBytes} bytes.");
+        var target = TargetOf(http, "/cluster/plan:rule");
+        var prefix = PrefixOf(target);
         var name = target.TextOf("policy") ?? "";
         if (name == "none") return new RuleEdit([.. prefix], null);
         return ConflictPolicies.TryParse(name, out var policy)

@@ -23,7 +23,7 @@ internal static class StatusEndpoint
     {
         var figures = http.Request.Query["figures"].ToString();
         if (figures is not ("" or "now" or "history")) throw new BadHttpInput($"'figures' is '{figures}'; it must be now or history.");
-        var restore = node.Backups.LastRestore.RefreshAsync().WaitAsync(ReportTimeout);
+        var reads = Task.WhenAll(node.Backups.LastRestore.RefreshAsync(), node.Feeds.RefreshAsync()).WaitAsync(ReportTimeout);
         var refresh = Task.WhenAll(node.Reclaim.Space.RefreshAsync(), node.Backups.LastBackup.RefreshAsync());
         await refresh.WaitAsync(EstimateTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var ring = node.Context.Ring;
@@ -35,7 +35,7 @@ internal static class StatusEndpoint
             else await ((Task)gathering).WaitAsync(ReportTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        await restore.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await reads.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var status = ring is null
             ? new ClusterStatus { WaitingFor = node.Lifecycle.WaitingFor, Members = MemberDescriptions.WithoutRing(node) }
             : Describe(node, ring, reports);
@@ -83,6 +83,7 @@ internal static class StatusEndpoint
                 : null,
             Repair = local.Repair,
             LastBackup = node.Backups.LastBackup.Latest,
+            Feeds = view.Feeds.Count > 0 ? view.Feeds : null,
             Autoscaler = node.Autoscaler.Latest ?? node.Reports.PeerAutoscaler,
             Upgrade = node.Peers.Finalization.Describe(document),
             FailuresSurvivable = view.FailuresSurvivable,

@@ -11,17 +11,10 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal static class Departure
 {
-    /// <summary>True if a member is leaving, and no partition needs it as an owner anymore.</summary>
-    public static bool IsUnderway(Ring ring, ReplicaId member)
-    {
-        if (ring.StateOf(member) != RingMemberState.Leaving) return false;
-        return !Enumerable.Range(0, ring.Document.Partitions.Length).Any(partition => ring.WriteOwnerIdsOf(partition).Contains(member));
-    }
-
     /// <summary>True if this node is about to leave, and a member that is down keeps it from replaying a target's hints.</summary>
     public static bool MustDelegate(Ring ring, ReplicaId self, ReplicaId target, HintIndex hints, Func<ReplicaId, bool> isReachable)
     {
-        if (!IsUnderway(ring, self)) return false;
+        if (!ring.IsDeparting(self)) return false;
         return hints.PartitionsOf(target, ring.Document.Partitions.Length)
             .SelectMany(partition => HintRecipients.Of(ring, partition, target, self))
             .Append(target)

@@ -24,7 +24,7 @@ internal sealed class HandoffScheduler(HandoffEnvironment environment, HintIndex
     /// current owners.
     /// </summary>
     public bool CanReplayTo(Ring ring, ReplicaId target) =>
-        ring.MemberOf(target) is null || environment.IsReachable(target) || Departure.IsUnderway(ring, environment.Self);
+        ring.MemberOf(target) is null || environment.IsReachable(target) || ring.IsDeparting(environment.Self);
 
     /// <summary>Reports to each member whose partitions with hints have changed since its last report.</summary>
     public List<HintStep> StartReports(Ring ring) =>

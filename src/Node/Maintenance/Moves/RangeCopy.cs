@@ -40,7 +40,7 @@ internal sealed class RangeCopy(
         request = request with { PurgeNumber = local.PurgeOf(request.Partition).Number, FrameBytes = FrameBytes };
         var range = TokenRange.Of(request.Partition);
         var arrivalEpoch = isArrival ? request.FenceEpoch : null;
-        using var load = request.WantsOnlyBallots ? new StrongKeyListing(range) : loader.Begin(range, store, arrivalEpoch);
+        using var load = request.WantsOnlyBallots ? new StrongKeyListing(range) : loader.Begin(range, store, arrivalEpoch, isCopy: true);
         var frames = rows.ReadAsync(source, request, cancellation).GetAsyncEnumerator(cancellation);
         await using var closing = frames.ConfigureAwait(false);
         var (committedAt, uncommitted) = (time.GetTimestamp(), 0);

@@ -112,7 +112,7 @@ internal sealed class HintIndex
     /// <summary>Loads a store's hints, reading the rows on the calling thread.</summary>
     public void Load(IStorageEngine store)
     {
-        foreach (var row in store.Scan(RowKey.End, default))
+        foreach (var row in store.Scan(ChangeRows.End, default))
         {
             if (!HintRow.TryRead(row.Key, out var target, out var token, out var key)) continue;
             if (!key.IsEmpty && HintRow.TryReadValue(row.Value.Span, out var hint)) Put(target, token, hint);

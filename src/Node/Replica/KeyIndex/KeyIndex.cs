@@ -78,6 +78,9 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
     /// <summary>Returns false while an earlier release, which does not update expiry times, may still write to the store.</summary>
     public Func<bool> StoresExpiry { get; init; } = () => false;
 
+    /// <summary>Returns true for a key whose entry must outlast its expiry, because a watch that resumes may have to find it.</summary>
+    public Func<ReadOnlyMemory<byte>, bool> IsWatched { get; set; } = _ => false;
+
     /// <summary>The size of the changes that are retained in memory while the index cannot be written.</summary>
     public long BacklogLimitBytes { get; init; } = 16 * 1024 * 1024;
 
@@ -182,7 +185,7 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
         {
             // Changes move from the backlog to the entries, so reading in that order misses none.
             var (changes, _) = _backlog.Snapshot();
-            var reader = new LiveKeyReader(VerifiedTime(), Steps.SkipLimit);
+            var reader = new LiveKeyReader(VerifiedTime(), Steps.SkipLimit) { ExpiredSince = scan.ExpiredSince, IsWatched = IsWatched };
             var page = reader.Read(entries.Scan(scan.From, scan.Until), scan);
             var end = page.EndIn(scan);
             if (entries.IsSparse(scan.From.Span, end.Span, reader.RetainedBytes))

@@ -17,14 +17,23 @@ internal sealed class LiveKeyReader(long? now, int skipLimit)
     private const int RowOverheadBytes = 16;
 
     private int _skipped;
+    private KeyLifetime _removable;
+    private bool _hasWatched;
 
     /// <summary>The size of the entries that were read and must stay in the index.</summary>
     public long RetainedBytes { get; private set; }
 
-    /// <summary>The longest lifetime among the entries that were read and may be removed.</summary>
-    public KeyLifetime Removable { get; private set; }
+    /// <inheritdoc cref="ReplicaKeyScan.ExpiredSince"/>
+    public long? ExpiredSince { get; init; }
 
-    public bool IsLive(KeyChange entry) => entry.IsAdded && !entry.Lifetime.HasEndedBy(now - SkipAfterMilliseconds);
+    /// <inheritdoc cref="KeyIndex.IsWatched"/>
+    public Func<ReadOnlyMemory<byte>, bool> IsWatched { get; init; } = _ => false;
+
+    /// <summary>The longest lifetime among the entries that were read and may be removed.</summary>
+    public KeyLifetime Removable => _hasWatched ? KeyLifetime.None : _removable;
+
+    public bool IsLive(KeyChange entry) =>
+        entry.IsAdded && !entry.Lifetime.HasEndedBy((ExpiredSince < now ? ExpiredSince : now) - SkipAfterMilliseconds);
 
     /// <summary>Reads a page from entries whose keys are valid only until the next one is requested.</summary>
     public KeyIndexPage Read(IEnumerable<KeyChange> entries, ReplicaKeyScan scan)
@@ -37,7 +46,9 @@ internal sealed class LiveKeyReader(long? now, int skipLimit)
     {
         foreach (var entry in entries)
         {
-            if (entry.Lifetime.HasEndedBy(now - RemoveAfterMilliseconds)) Removable = KeyLifetime.Longer(Removable, entry.Lifetime);
+            var isOld = entry.Lifetime.HasEndedBy(now - RemoveAfterMilliseconds);
+            _hasWatched = _hasWatched || (isOld && IsWatched(entry.Key));
+            if (isOld && !_hasWatched) _removable = KeyLifetime.Longer(_removable, entry.Lifetime);
             else RetainedBytes += entry.Key.Length + RowOverheadBytes;
 
             var isLive = IsLive(entry);

@@ -30,9 +30,20 @@ internal sealed record AgreedState(Found? Row) : ClientReply
 /// <param name="Prefix">The keys' prefix.</param>
 /// <param name="From">The inclusive lower bound.</param>
 /// <param name="WantedKeys">The approximate size of the page.</param>
-internal sealed record ListCandidates(ReadOnlyMemory<byte> Prefix, ReadOnlyMemory<byte> From, int WantedKeys) : IProtocolMessage;
+internal sealed record ListCandidates(ReadOnlyMemory<byte> Prefix, ReadOnlyMemory<byte> From, int WantedKeys) : IProtocolMessage
+{
+    /// <inheritdoc cref="ReplicaKeyScan.ExpiredSince"/>
+    public long? ExpiredSince { get; init; }
+}
 
 /// <summary>A page of keys in byte order. Some may be deleted or expired.</summary>
 /// <param name="Keys">The keys.</param>
 /// <param name="Next">The start of the next page; empty if this is the last.</param>
 internal sealed record CandidatePage(IReadOnlyList<ReadOnlyMemory<byte>> Keys, ReadOnlyMemory<byte> Next) : ClientReply;
+
+/// <summary>Reads a page of the local change log's rows. The response is <see cref="ExportedChanges"/>.</summary>
+/// <param name="From">The first row key; empty for the first page.</param>
+internal sealed record ChangeExport(ReadOnlyMemory<byte> From) : ChangeRequest;
+
+/// <param name="Rows">The rows in order; empty after the last page.</param>
+internal sealed record ExportedChanges(ImmutableArray<ChangeLogRow> Rows) : ReplicaReply;

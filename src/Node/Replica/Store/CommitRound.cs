@@ -15,7 +15,7 @@ namespace AkkaKv.Node;
 /// </remarks>
 /// <param name="keepsLeaves">True if each batch also carries its changes to the store's Merkle tree.</param>
 /// <param name="keepsKeys">True if each batch also carries its changes to the store's key index.</param>
-internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = false)
+internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = false) : IChangedKeys
 {
     /// <summary>A round stops accepting writes once its rows and batch reach this size.</summary>
     private const int LimitBytes = 4 * 1024 * 1024;
@@ -173,7 +173,7 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
         }
     }
 
-    /// <summary>The keys whose values the round has changed, with the hashes of their records.</summary>
+    /// <inheritdoc/>
     public IEnumerable<(ReadOnlyMemory<byte> Key, ulong Hash)> Changes()
     {
         for (var i = 0; i < _rows.Count; i++)

@@ -14,7 +14,7 @@ namespace AkkaKv.Node;
 internal sealed record IngestRequest(IIngestion Ingestion, TokenRange Tokens, ulong PurgeNumber, TokenMap<PurgeState> PurgesAtStart)
     : ReplicaRequest
 {
-    /// <summary>The keys of the rows that have a value, for watchers.</summary>
+    /// <summary>The keys that must not be watched, because an ingestion does not log its changes.</summary>
     public IEnumerable<ReadOnlyMemory<byte>> Keys { get; init; } = [];
 
     /// <inheritdoc/>

@@ -315,12 +315,12 @@ internal sealed class RoundWriter(
             return;
         }
 
-        if (fence.Ring is { } ring && ring.Conflicts.IsStrong(store.Key.Span) && TryRepair(round, write, row, store.Record)) return;
+        if (fence.Ring is { } ring && ring.Conflicts.IsStrong(store.Key.Span) && TryRepair(round, write, row, store)) return;
 
         if (store.HintFor == default && merge.IsOverwrite(row.Id.Token, row.Span, store.Record.Span))
         {
             Observer?.Applied(write, DecodeCopy(row), RecordCodec.Decode(store.Record));
-            round.Replace(row, store.Record);
+            round.Replace(row, store.Record, isVisible: !store.IsCopy);
             round.ReplyAfterCommit(write, Stored);
             return;
         }
@@ -381,7 +381,7 @@ internal sealed class RoundWriter(
         }
 
         Observer?.Applied(write, row.Record, outcome.Record);
-        if (outcome.IsChanged) round.Replace(row, encoded, outcome.Record);
+        if (outcome.IsChanged) round.Replace(row, encoded, outcome.Record, isVisible: !store.IsCopy);
         return true;
     }
 
@@ -417,7 +417,7 @@ internal sealed class RoundWriter(
     /// </summary>
     private bool KeepsWatchedValue(RoundRow row, ReadOnlyMemory<byte> accepted)
     {
-        if (Changes is not { IsActive: true } changes || !changes.IsWatched(row.Id.Key)) return false;
+        if (Changes?.IsWatched(row.Id.Key) != true) return false;
         var after = RegisterCodec.Decode(accepted).Register;
         if (row.Borrowed is not { } stored) return after is { Intent: not null, IsUnwritten: true };
         var before = RegisterCodec.Decode(stored).Register;
@@ -430,15 +430,15 @@ internal sealed class RoundWriter(
     /// <see cref="RefusalReason.Changed"/>, and the replicas must run consensus on the key (<see cref="IRegisterSettler"/>). Returns false
     /// if both records predate the key becoming strong, so the ordinary merge applies.
     /// </summary>
-    private bool TryRepair(CommitRound round, in PendingWrite write, RoundRow row, ReadOnlyMemory<byte> record)
+    private bool TryRepair(CommitRound round, in PendingWrite write, RoundRow row, ReplicaStore store)
     {
-        var held = row.Encoded;
+        var (held, record) = (row.Encoded, store.Record);
         var isRegister = RegisterCodec.IsRegister(record);
         if (!isRegister && !row.IsRegister) return false;
         var (next, isForbidden) = isRegister
             ? RegisterAcceptor.Repair(record, held, merge.Purges.FloorOf(row.Id.Token))
             : (RegisterAcceptor.Inherit(RecordCodec.Decode(record), held!.Value), false);
-        if (next is { } changed) round.Replace(row, changed);
+        if (next is { } changed) round.Replace(row, changed, isVisible: !store.IsCopy);
         if (isForbidden) ReplyNow(write, new ReplicaRefusal(RefusalReason.Changed, "the replica has promised a higher ballot"));
         else round.ReplyAfterCommit(write, Stored);
         return true;
@@ -503,9 +503,17 @@ internal sealed class RoundWriter(
             return;
         }
 
-        if (isRemoved) round.Remove(row);
+        if (isRemoved)
+        {
+            // An expiry is no commit, and after this no listing can find it, so a feed logs it now.
+            row.IsPublished |= Changes?.IsInFeed(row.Id.Key) == true && HasExpiry(row);
+            round.Remove(row);
+        }
+
         round.ReplyAfterCommit(write, new PurgeApplied(isRemoved));
     }
+
+    private static bool HasExpiry(RoundRow row) => row.Record!.Siblings.Any(sibling => !sibling.IsTombstone);
 
     /// <summary>A key that has become ordinary has no committed intent, and backups ignore its before-image.</summary>
     private bool KeepsTransactionState(RoundRow row, RegisterRecord? register) =>

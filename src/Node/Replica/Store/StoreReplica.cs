@@ -66,6 +66,9 @@ internal sealed class StoreReplica
     private readonly RangeWriteTracker _watch = new();
     private readonly Queue<(object Caller, ReplicaWork Work)> _exclusives = new();
 
+    /// <summary>The commits in flight, oldest first. There are two only after <see cref="Close"/>.</summary>
+    private readonly Queue<PendingCommit> _unpublished = new(2);
+
     /// <summary>The <see cref="ReplicaGate.LossVersion"/> with which the cache is consistent.</summary>
     private int _lossVersion;
     private Exception? _failure;
@@ -83,7 +86,7 @@ internal sealed class StoreReplica
     private int _waitingMarks;
 
     /// <summary>The ingestion that is being committed, if any.</summary>
-    private (object Caller, ulong Number, IngestRequest Request)? _ingesting;
+    private (object Caller, ulong Number)? _ingesting;
 
     /// <summary>Creates the replica for one store.</summary>
     /// <param name="port">Sends responses, commits batches and reads from disk.</param>
@@ -120,7 +123,7 @@ internal sealed class StoreReplica
         init => _writer.Hints = value;
     }
 
-    /// <summary>Receives the changed keys after each commit and ingestion; null for none.</summary>
+    /// <summary>Logs and publishes the changed keys of each commit; null for none.</summary>
     public IChangeSink? Changes
     {
         get => _writer.Changes;
@@ -167,6 +170,7 @@ internal sealed class StoreReplica
     /// </summary>
     public void SetRing(Ring ring)
     {
+        Changes?.UseRing(ring);
         _fence.Ring = ring;
         ReportRing();
     }
@@ -239,7 +243,7 @@ internal sealed class StoreReplica
         CheckCache();
         _current.Update(_cache);
         if (LastChanges is not null) _current.Update(LastChanges);
-        if (Changes is { IsActive: true } changes) changes.Publish(_current.Changes());
+        PublishOldest();
         End(_current, refusal);
         // The next round builds on rows from the failed batch, which may be missing from the commit log.
         if (refusal is not null) End(_next, refusal);
@@ -251,9 +255,8 @@ internal sealed class StoreReplica
     /// <summary>Called when the in-flight ingestion has completed or failed. A conflict does not affect other writes.</summary>
     public void OnIngested(Exception? failure)
     {
-        var (caller, number, ingest) = _ingesting!.Value;
+        var (caller, number) = _ingesting!.Value;
         _ingesting = null;
-        if (failure is null && Changes is { IsActive: true } changes) changes.Publish(ingest.Keys.Select(key => (key, 0UL)));
         if (failure is null) _port.Respond(caller, new WorkResponse(number, Stored));
         else Reject(caller, number, failure is StorageReadOnlyException ? RefusalReason.ReadOnly : RefusalReason.Changed, failure.Message);
         OnCommitCompleted(null);
@@ -265,7 +268,13 @@ internal sealed class StoreReplica
     /// </summary>
     public void Close()
     {
-        if (_next.Batch.Count > 0) _port.Commit(_next.Seal());
+        if (_next.Batch.Count > 0) _port.Commit(Seal(_next));
+    }
+
+    /// <summary>Publishes the changes of the oldest commit in flight, which has ended. It also works after <see cref="Close"/>.</summary>
+    public void PublishOldest()
+    {
+        if (_unpublished.TryDequeue(out var commit)) Changes!.Publish(commit);
     }
 
     /// <summary>Called when the rows that parked writes are waiting for have been read from disk.</summary>
@@ -538,7 +547,13 @@ internal sealed class StoreReplica
 
         _isCommitting = true;
         _reads.Committing = _current;
-        _port.Commit(_current.Seal());
+        _port.Commit(Seal(_current));
+    }
+
+    private WriteBatch Seal(CommitRound round)
+    {
+        if (Changes is { } changes) _unpublished.Enqueue(changes.Begin(round, round.Batch));
+        return round.Seal();
     }
 
     /// <summary>Reports the oldest ring that any write which is not yet durable, or any future write, is checked against.</summary>
@@ -568,12 +583,24 @@ internal sealed class StoreReplica
             return;
         }
 
+        if (Changes is { } changes)
+        {
+            // The load has left out the watched keys, but a watch may have begun since. The sender then loads the chunk again.
+            if (changes.TryBeginUnlogged(ingest.Keys) is not { } commit)
+            {
+                Reject(caller, work.Number, RefusalReason.Overloaded, "a watch of the loaded keys has begun");
+                return;
+            }
+
+            _unpublished.Enqueue(commit);
+        }
+
         _watch.Note(ingest.Tokens);
         // A write that has already read its row would replace the ingested record instead of merging with it.
         _pending.DiscardFetchedRows(ingest.Tokens);
         _isCommitting = _isExclusive = true;
         _cache.SuspendedRange = ingest.Tokens;
-        _ingesting = (caller, work.Number, ingest);
+        _ingesting = (caller, work.Number);
         _port.Ingest(ingest.Ingestion);
     }
 

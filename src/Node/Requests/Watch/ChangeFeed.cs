@@ -59,6 +59,9 @@ internal sealed class ChangeFeed(ReplicaId member, WatchEnvironment environment,
     /// <summary>The position up to which reads have covered all changes.</summary>
     public long Position => _open.First is { } first ? first.Value - 1 : _received;
 
+    /// <summary>The position up to which all changes have been reported.</summary>
+    public long Received => _received;
+
     /// <summary>True while the feed waits for its open reports to be closed.</summary>
     public bool IsPaused => _open.Count >= OpenLimit;
 

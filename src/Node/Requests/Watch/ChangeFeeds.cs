@@ -1,6 +1,4 @@
 using System.Collections.Immutable;
-using System.IO.Hashing;
-using System.Runtime.InteropServices;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -8,6 +6,8 @@ namespace AkkaKv.Node;
 /// <summary>The feeds from all members of the ring. A prefix is subscribed at every member, and a key at its owners.</summary>
 internal sealed class ChangeFeeds(WatchEnvironment environment, WatchScheduler scheduler, IFeedListener listener)
 {
+    private const long RetryMilliseconds = 500;
+
     private readonly HashSet<ChangeFeed> _changed = [];
     private Dictionary<ReplicaId, ChangeFeed> _byMember = [];
     private Ring _ring = null!;
@@ -15,12 +15,8 @@ internal sealed class ChangeFeeds(WatchEnvironment environment, WatchScheduler s
     /// <summary>The feeds, in the ring's order of members.</summary>
     public ImmutableArray<ChangeFeed> All { get; private set; } = [];
 
-    /// <summary>
-    /// A hash of the members, the replica count and the conflict rules. Positions do not carry over to another configuration: a new member
-    /// may have committed changes before it had a session, a removed one may have unsent changes, and the other two change what readers
-    /// see without a commit.
-    /// </summary>
-    public uint Configuration { get; private set; }
+    /// <summary>The feed of a member; null if it has left the ring.</summary>
+    public ChangeFeed? Of(ReplicaId member) => _byMember.GetValueOrDefault(member);
 
     public void UseRing(Ring ring)
     {
@@ -32,13 +28,6 @@ internal sealed class ChangeFeeds(WatchEnvironment environment, WatchScheduler s
         ];
         foreach (var removed in _byMember.Values) removed.Stop();
         _byMember = All.ToDictionary(feed => feed.Member);
-        ulong[] identity =
-        [
-            (ulong)ring.OwnerLists.Max(list => list.Owners.Length),
-            .. All.Select(feed => feed.Member.Value),
-            .. ring.Document.ConflictRules.Select(rule => XxHash3.HashToUInt64(rule.Prefix.AsSpan(), (long)rule.Policy)),
-        ];
-        Configuration = XxHash32.HashToUInt32(MemoryMarshal.AsBytes(identity.AsSpan()));
     }
 
     /// <summary>Subscribes a topic at the members that hold its keys under the current ring, and nowhere else.</summary>
@@ -48,10 +37,14 @@ internal sealed class ChangeFeeds(WatchEnvironment environment, WatchScheduler s
 
     public void Unsubscribe(WatchTopic topic) => Move(topic, []);
 
-    /// <summary>Gives up on a member's earlier changes to a topic. Its watchers are reset when the member responds again.</summary>
+    /// <summary>Subscribes a topic again at a member that has failed. Its watchers replay the member's log when it responds.</summary>
     public void Resubscribe(WatchTopic topic, ReplicaId member)
     {
-        if (topic.Unconfirm(member)) Change(member)?.Add(topic.Filter);
+        if (!topic.Positions.Unconfirm(member)) return;
+        scheduler.After(RetryMilliseconds, () =>
+        {
+            if (topic.Members.Contains(member)) Change(member)?.Add(topic.Filter);
+        });
     }
 
     /// <summary>Sends the filters that have changed, and resumes the feeds that were paused.</summary>
@@ -76,11 +69,12 @@ internal sealed class ChangeFeeds(WatchEnvironment environment, WatchScheduler s
         if (members.SequenceEqual(topic.Members)) return;
         foreach (var member in topic.Members.Except(members))
         {
-            topic.Unconfirm(member);
+            topic.Positions.Unconfirm(member);
             Change(member)?.Remove(topic.Filter);
         }
 
         foreach (var member in members.Except(topic.Members)) Change(member)?.Add(topic.Filter);
         topic.Members = members;
+        topic.Positions.OnMembersChanged();
     }
 }

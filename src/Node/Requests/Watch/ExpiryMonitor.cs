@@ -52,7 +52,9 @@ internal sealed class ExpiryMonitor(WatchEnvironment environment, WatchScheduler
     }
 
     /// <summary>True if a value that expired at this time may have been purged, so that no listing can find it.</summary>
-    public bool IsTooLate(long expiry) => environment.WallTime - expiry >= environment.ExpiryDelayMilliseconds;
+    /// <remarks>A feed logs such a purge as a change.</remarks>
+    public bool IsTooLate(WatchTopic topic, long expiry) => environment.WallTime - expiry >= environment.ExpiryDelayMilliseconds
+        && !resolver.Ring.Document.Feeds.Any(feed => feed.Covers(topic.Filter.Key.Span));
 
     private void ReadDue(WatchTopic topic, Progress progress, long wallTime)
     {
@@ -71,10 +73,10 @@ internal sealed class ExpiryMonitor(WatchEnvironment environment, WatchScheduler
     {
         progress.IsListing = true;
         topic.Expiries.BeginListing();
-        var began = environment.Now;
+        var (began, since) = (environment.Now, topic.Expiries.ListingFrom);
         List(default);
 
-        void List(ReadOnlyMemory<byte> from) => pages.Request(topic, new PageQuery(from, Since: null), page =>
+        void List(ReadOnlyMemory<byte> from) => pages.Request(topic, new Listing(from) { ExpiredSince = since }, page =>
         {
             if (page.Failure is not null || !page.IsLast)
             {
@@ -82,7 +84,7 @@ internal sealed class ExpiryMonitor(WatchEnvironment environment, WatchScheduler
                 return;
             }
 
-            if (IsTooLate(topic.Expiries.ListingFrom)) topic.Reset(WatchResetReason.ChangesLost);
+            if (IsTooLate(topic, since)) topic.Reset(WatchResetReason.ChangesLost);
             topic.Expiries.EndListing();
             progress.IsListing = false;
             progress.ListAfter = environment.Now + Math.Max(ListingPauseMilliseconds, environment.Now - began);

@@ -37,12 +37,21 @@ internal sealed class KeyResolver(WatchEnvironment environment, WatchScheduler s
     private readonly Queue<ulong> _coveredOrder = new();
     private int _reads;
     private long _stamp;
+    private long _lastJoin;
 
     /// <summary>The current ring. It must be set before any other call.</summary>
     public Ring Ring { get; set; } = null!;
 
     /// <summary>Advances a logical clock that orders the starts of reads and of watchers.</summary>
     public long NextStamp() => ++_stamp;
+
+    /// <summary>Returns the stamp of a watcher that starts now. Earlier reads do not reach it, so they cover no further report.</summary>
+    public long Join()
+    {
+        if (_covered.Count > 0) _covered.Clear();
+        _coveredOrder.Clear();
+        return _lastJoin = NextStamp();
+    }
 
     /// <summary>Reads a key until the report is covered.</summary>
     public void Report(ChangeReport report)
@@ -172,7 +181,7 @@ internal sealed class KeyResolver(WatchEnvironment environment, WatchScheduler s
         foreach (var report in read.Reports)
         {
             (report.IsRetry, report.NeedsSource) = (true, state is not null);
-            // A lost session makes up for its reports with a reset. Dropping them keeps the retries within the feeds' limits.
+            // A lost session makes up for its reports with a replay. Dropping them keeps the retries within the feeds' limits.
             if (state?.Unread.Contains(report.Source) == false || report is { IsCommit: true, IsHoldingPosition: false }) report.Close();
             else later.Insert(0, report);
         }
@@ -194,7 +203,7 @@ internal sealed class KeyResolver(WatchEnvironment environment, WatchScheduler s
     /// <summary>A record's hash includes its key. If a majority held the record before a read began, the read has covered it.</summary>
     private void RememberMajority(KeyRead read)
     {
-        if (read.Reports is not [.., { Hash: not 0 and var hash }]) return;
+        if (read.StartedAt < _lastJoin || read.Reports is not [.., { Hash: not 0 and var hash }]) return;
         if (!IsMajority(read.Pending.Key, read.Reports, report => report.Hash == hash) || !_covered.Add(hash)) return;
         _coveredOrder.Enqueue(hash);
         if (_coveredOrder.Count > CoveredLimit) _covered.Remove(_coveredOrder.Dequeue());

@@ -20,7 +20,7 @@ internal sealed class KeyWatcher(WatchContext context, WatchTopic topic, WatchKe
         var events = Topic.Events;
         if (!_isCaughtUp || _cursor < events.Evicted)
         {
-            RequestPage(default);
+            RequestPage(new Listing(From: default));
         }
         else if (_cursor < events.End)
         {

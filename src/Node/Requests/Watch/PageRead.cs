@@ -10,20 +10,26 @@ internal sealed class PageRead(WatchContext context, WatchTopic topic, PageQuery
 {
     private const int WindowLimit = 32;
 
-    /// <summary>The candidates in order, each with the members that have logged a change of it.</summary>
-    private readonly SortedList<ReadOnlyMemory<byte>, List<ReplicaId>> _candidates = new(KeyComparer.Instance);
+    /// <summary>The maximum number of candidates that a listing requests to find those of one part.</summary>
+    private const int CandidateLimit = 4_096;
+
     private readonly Dictionary<int, (ResolvedKey? Key, RequestFailure? Failure)> _results = [];
     private readonly List<ResolvedKey> _keys = [];
 
-    /// <summary>The first key that the candidates do not cover; empty if they reach the end.</summary>
+    /// <summary>The candidates in order, each with the members that have logged a change of it.</summary>
+    private OrderedDictionary<ReadOnlyMemory<byte>, List<ReplicaId>> _candidates = new(KeyComparer.Instance);
+
+    /// <summary>For a listing, the first key that the candidates do not cover; empty if they reach the end.</summary>
     private ReadOnlyMemory<byte> _next;
-    private int _pendingReplays;
+    private ReplayPage? _replay;
     private int _started;
     private int _finished;
     private int _bytes;
     private bool _isDone;
 
     private int KeyLimit => context.Environment.PageKeys;
+
+    private long NowSeconds => context.Environment.WallTime / 1_000;
 
     public void Begin()
     {
@@ -32,75 +38,46 @@ internal sealed class PageRead(WatchContext context, WatchTopic topic, PageQuery
             _candidates.Add(topic.Filter.Key, []);
             Advance();
         }
-        else if (query.Since is { } token)
+        else if (query is Listing listing)
         {
-            BeginReplay(token);
+            var wanted = Math.Min(KeyLimit * Math.Max(1, listing.Part.Count), CandidateLimit);
+            var request = new ListCandidates(topic.Filter.Key, listing.From, wanted) { ExpiredSince = listing.ExpiredSince };
+            context.Scheduler.Coordinate(request, response => OnCandidates(listing, response));
         }
         else
         {
-            context.Scheduler.Coordinate(new ListCandidates(topic.Filter.Key, query.From, KeyLimit), OnCandidates);
+            new ReplayFetch(context, topic, (Replay)query, OnChanges).Begin();
         }
     }
 
-    private void OnCandidates(IProtocolMessage response)
+    private void OnCandidates(Listing listing, IProtocolMessage response)
     {
         if (response is not CandidatePage page)
         {
-            End(new WatchPage([], default) { Failure = (RequestFailure)response });
+            End(new WatchPage([]) { Failure = (RequestFailure)response });
             return;
         }
 
-        foreach (var key in page.Keys) _candidates.Add(key, []);
+        foreach (var key in page.Keys.Where(key => listing.Part.Contains(key.Span))) _candidates.Add(key, []);
         _next = page.Next;
         Advance();
     }
 
-    private void BeginReplay(PrefixToken token)
+    private void OnChanges(ReplayPage? replay)
     {
-        if (token.Configuration != context.Feeds.Configuration)
+        if (replay is null)
         {
-            End(new WatchPage([], default) { IsExpired = true });
-            return;
+            End(new WatchPage([]) { Failure = Overloaded.Of(OverloadReason.Watches, 500) });
         }
-
-        foreach (var (feed, position) in context.Feeds.All.Zip(token.Positions))
+        else if (LogGaps.AreTooMany(replay.WithGaps(NowSeconds), context.Ring, context.Environment.Self))
         {
-            var member = feed.Member;
-            if (!context.Environment.CanReach(member)) context.Feeds.Resubscribe(topic, member);
-            if (!topic.IsConfirmedBy(member)) continue;
-            _pendingReplays++;
-            context.Scheduler.Send(member, new ChangeReplay(topic.Filter.Key, position, query.From), reply => OnReplay(member, reply));
+            End(new WatchPage([]));
         }
-
-        if (_pendingReplays == 0) Advance();
-    }
-
-    private void OnReplay(ReplicaId member, IProtocolMessage response)
-    {
-        if (_isDone) return;
-        switch (response)
+        else
         {
-            case ReplicaKeys page:
-                foreach (var key in page.Keys)
-                {
-                    if (!_candidates.TryAdd(key, [member])) _candidates[key].Add(member);
-                }
-
-                if (!page.IsEnd && (_next.IsEmpty || KeyBounds.Compare(page.Keys[^1], _next) < 0))
-                    _next = KeyBounds.After(page.Keys[^1].Span);
-                break;
-            case ReplicaRefusal { Reason: RefusalReason.Changed }:
-                End(new WatchPage([], default) { IsExpired = true });
-                return;
-            default:
-                // The other owners have logged every change that a majority committed. The rest must wait until the member returns.
-                if (!topic.IsClosed) context.Feeds.Resubscribe(topic, member);
-                break;
+            (_replay, _candidates) = (replay, replay.Candidates(KeyLimit));
+            Advance();
         }
-
-        if (--_pendingReplays > 0) return;
-        while (!_next.IsEmpty && KeyBounds.Compare(_candidates.Keys[^1], _next) >= 0) _candidates.RemoveAt(_candidates.Count - 1);
-        Advance();
     }
 
     private void Advance()
@@ -109,15 +86,14 @@ internal sealed class PageRead(WatchContext context, WatchTopic topic, PageQuery
         while (!IsFull() && _results.Remove(_finished, out var result) && (failure = result.Failure) is null)
         {
             _finished++;
-            if (!result.Key!.Exists && topic.Filter.IsPrefix && query.Since is null) continue;
+            if (!result.Key!.Exists && topic.Filter.IsPrefix && query is Listing) continue;
             _keys.Add(result.Key);
             _bytes += result.Key.Bytes;
         }
 
         if (failure is not null || IsFull() || _finished == _candidates.Count)
         {
-            var next = _finished < _candidates.Count ? _candidates.Keys[_finished] : _next;
-            End(new WatchPage(_keys, next) { Failure = _finished == 0 ? failure : null });
+            End(failure is not null && _finished == 0 ? new WatchPage([]) { Failure = failure } : FinishedPage());
             return;
         }
 
@@ -125,14 +101,22 @@ internal sealed class PageRead(WatchContext context, WatchTopic topic, PageQuery
         while (_started < Math.Min(_candidates.Count, KeyLimit) && _started - _finished < Math.Min(WindowLimit, 4 + _finished))
         {
             var index = _started++;
-            context.Resolver.Read(_candidates.Keys[index], _candidates.Values[index], (key, error) =>
+            var (key, sources) = _candidates.GetAt(index);
+            context.Resolver.Read(key, sources, (resolved, error) =>
             {
-                _results.Add(index, (key, error));
+                _results.Add(index, (resolved, error));
                 if (!_isDone) Advance();
             });
         }
 
         bool IsFull() => _finished == KeyLimit || _bytes >= TopicEvents.BatchBytes;
+    }
+
+    private WatchPage FinishedPage()
+    {
+        if (_replay?.After(_keys, NowSeconds) is var (token, isLast)) return new WatchPage(_keys) { Token = token, IsLast = isLast };
+        var next = _finished < _candidates.Count ? _candidates.GetAt(_finished).Key : _next;
+        return new WatchPage(_keys) { Next = next, IsLast = next.IsEmpty };
     }
 
     private void End(WatchPage page)

@@ -1,112 +1,195 @@
+using System.Collections.Immutable;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
 /// <summary>Watches the keys with a prefix.</summary>
 /// <remarks>
-/// <code>
-/// Joining ---> Paging ---> Following
-///    ^           |            |
-///    +-----------+------------+  reset
-/// </code>
-/// <para>The watcher joins once the members have confirmed the subscription, so the pages (a listing, or a replay from a token) and the
-/// events together miss nothing. Between two pages it receives the events that have accumulated, or a long listing of a busy prefix would
-/// overflow the buffer every time.</para>
+/// <para>The watcher joins once the members have confirmed the subscription, and then follows the topic's events. Whenever those lack
+/// changes that it needs, it replays them from the members' logs: when it resumes, when it has fallen behind, and when a member subscribes
+/// again, joins or leaves. It is reset only if the logs lack them too.</para>
+/// <para>Between two pages of a listing it receives the events that have accumulated, so that its token keeps up with a busy prefix.</para>
 /// </remarks>
 internal sealed class PrefixWatcher(WatchContext context, WatchTopic topic, WatchKeys request, ResumeToken? token, IWatchConsumer consumer)
     : Watcher(context, topic, request, consumer)
 {
-    private Phase _phase;
+    /// <summary>The changes that the consumer has; null before a new watch or a reset has joined.</summary>
+    private PrefixToken? _position = token as PrefixToken;
+
+    /// <summary>A later position, which becomes valid once the watcher has passed an event.</summary>
+    private (PrefixToken Position, long Event)? _checkpoint;
 
     /// <summary>The reset that the consumer has not received yet.</summary>
     private WatchResetReason? _reset = token is ListingToken ? WatchResetReason.TokenExpired : null;
-    private PageQuery _page = new(default, token as PrefixToken);
-    private string _token = token is null ? topic.ListingToken : request.ResumeToken;
+
+    /// <summary>The replay in progress: its limits, the version that it brings the watcher to, and the reason if it fails.</summary>
+    private (Dictionary<ReplicaId, long> Until, long Version, WatchResetReason Reason)? _replay;
+
+    /// <summary>The <see cref="TopicPositions.Version"/> that the watcher is in sync with.</summary>
+    private long _version = TopicPositions.NoVersion;
+
+    /// <summary>The watcher's number in <see cref="DeliveredStates"/>; 0 while it does not use them.</summary>
+    private long _replayNumber;
     private long _cursor;
     private long _joinedAt;
 
-    /// <summary>The watcher receives the events up to this one before it requests the next page.</summary>
+    /// <summary>The watcher receives the events up to this one before it requests the next page of a listing.</summary>
     private long _eventsBeforePage;
+    private bool _isJoined;
+    private bool _isCaughtUp;
 
-    private enum Phase
-    {
-        Joining,
-        Paging,
-        Following,
-    }
+    /// <summary>True during the listing after a reset, which cannot be resumed: the consumer finds deletions by what it omits.</summary>
+    private bool _isResetting;
 
     /// <summary>Restarts with a listing, unless the watcher has not joined yet.</summary>
     public void Reset(WatchResetReason reason)
     {
-        if (_phase == Phase.Joining) return;
+        if (!_isJoined) return;
         CancelPage();
-        (_phase, _reset, _token) = (Phase.Joining, reason, Topic.ListingToken);
+        (_isJoined, _reset, _position) = (false, reason, null);
     }
 
     protected override void Serve()
     {
-        var events = Topic.Events;
-        if (_cursor < events.Evicted) Reset(WatchResetReason.SlowConsumer);
-        if (_phase == Phase.Joining && (Topic.AwaitMembers() || Join())) return;
-        while (_cursor < (_phase == Phase.Paging ? _eventsBeforePage : events.End))
-        {
-            var batch = events.Read(ref _cursor, _joinedAt, Request.OmitsValues);
-            if (batch.IsEmpty) continue;
-            Send(batch);
-            return;
-        }
-
-        if (_phase == Phase.Paging) RequestPage(_page);
+        if (!_isJoined && (Topic.AwaitMembers() || Join())) return;
+        if (_replay is null && _cursor < Topic.Events.Evicted) SkipEvents(WatchResetReason.SlowConsumer);
+        if (_replay is null && _version != Topic.Positions.Version) BeginReplay(WatchResetReason.ChangesLost);
+        if (!_isJoined) Serve();
+        else if (_replay is { } replay) RequestPage(new Replay(_position!, replay.Until));
+        else if (!SendEvents() && _position!.ListFrom is { } from) RequestPage(new Listing(from) { Part = Request.Part });
     }
 
     protected override void OnPage(WatchPage page)
     {
-        if (page.IsExpired)
+        if (_replay is not { } replay)
         {
-            Reset(WatchResetReason.TokenExpired);
+            _position = _position! with
+            {
+                ListFrom = page.IsLast ? default(ReadOnlyMemory<byte>?) : page.Next,
+                NextExpiry = page.Keys.Select(key => key.NextExpiry).Append(_position.NextExpiry).Min(),
+            };
+            _isResetting &= !page.IsLast;
+        }
+        else if (page.Token is null)
+        {
+            Reset(replay.Reason);
             return;
         }
+        else
+        {
+            _position = page.Token;
+            if (page.IsLast) (_replay, _version) = (null, replay.Version);
+        }
 
-        var events = page.ToEvents(Request.OmitsValues);
-        (_page, _eventsBeforePage) = (_page with { From = page.Next }, Topic.Events.End);
-        if (page.IsLast) (_phase, events) = (Phase.Following, events.Add(CaughtUp));
+        _eventsBeforePage = Topic.Events.End;
+        var events = WithoutRepeats(page.ToEvents(Request.OmitsValues));
+        if (!_isCaughtUp && _replay is null && _position.ListFrom is null) (_isCaughtUp, events) = (true, events.Add(CaughtUp));
         if (!events.IsEmpty) Send(events);
     }
 
-    /// <summary>
-    /// The token advances only when no event is left. An event that is still ahead may have replaced one that the positions cover.
-    /// </summary>
-    protected override string NextToken() =>
-        _phase == Phase.Following && _cursor == Topic.Events.End ? _token = Topic.CurrentToken : _token;
+    protected override string NextToken()
+    {
+        Checkpoint();
+        return _position is null || _isResetting ? Topic.ListingToken : Topic.Format(_position);
+    }
 
     /// <summary>Returns true if a batch was sent.</summary>
     private bool Join()
     {
-        (_phase, _joinedAt, _cursor, _eventsBeforePage) = (Phase.Paging, Topic.Join(), Topic.Events.End, 0);
-        if (_reset is null && _page.Since is { } since)
+        (_isJoined, _replay, _checkpoint, _replayNumber) = (true, null, null, 0);
+        if (_position is { } resumed)
         {
-            if (since.Positions.Length == Context.Feeds.All.Length && !Context.Expiries.IsTooLate(since.NextExpiry))
-            {
-                Topic.Expiries.LowerHorizon(since.NextExpiry);
-                Context.Expiries.Update(Topic);
-                return false;
-            }
-
-            _reset = WatchResetReason.TokenExpired;
+            if (resumed.Configuration == Topic.Configuration) SkipEvents(WatchResetReason.TokenExpired);
+            else Reset(WatchResetReason.ChangesLost);
+            return !_isJoined && Join();
         }
 
+        (_joinedAt, _cursor, _eventsBeforePage, _version) = (Topic.Join(), Topic.Events.End, 0, Topic.Positions.Version);
+        var isListing = _reset is not null || Request.IncludesExisting;
+        if (!isListing && !Request.IgnoresExpiry) Topic.TrackAllExpiries();
+        _position = Topic.StartOf(Request.Part) with { ListFrom = isListing ? ReadOnlyMemory<byte>.Empty : default(ReadOnlyMemory<byte>?) };
         if (_reset is { } reason)
         {
-            (_reset, _page, _token) = (null, default, Topic.ListingToken);
+            (_reset, _isResetting, _isCaughtUp) = (null, true, false);
             Context.Environment.Meters.WatchResets.Add(1, new KeyValuePair<string, object?>("reason", reason.ToString()));
             Send([new WatchReset(reason)]);
             return true;
         }
 
-        if (Request.IncludesExisting) return false;
-        if (!Request.IgnoresExpiry) Topic.TrackAllExpiries();
-        _phase = Phase.Following;
+        if (isListing) return false;
+        _isCaughtUp = true;
         Send([CaughtUp]);
         return true;
     }
+
+    /// <summary>Moves to the end of the topic's events, and replays everything between the watcher's position and that point.</summary>
+    private void SkipEvents(WatchResetReason reasonIfLost)
+    {
+        if (Context.Expiries.IsTooLate(Topic, _position!.NextExpiry))
+        {
+            Reset(reasonIfLost);
+            return;
+        }
+
+        (_joinedAt, _cursor, _version) = (Topic.Join(), Topic.Events.End, TopicPositions.NoVersion);
+        // Expiries are not logged, so the topic must find those that the watcher has missed.
+        Topic.Expiries.LowerHorizon(_position.NextExpiry);
+        Context.Expiries.Update(Topic);
+        BeginReplay(reasonIfLost);
+    }
+
+    private void BeginReplay(WatchResetReason reasonIfLost)
+    {
+        if (!_isJoined) return;
+        Checkpoint();
+        (_replay, _checkpoint) = ((Topic.Positions.ReceivedSince(_version), Topic.Positions.Version, reasonIfLost), null);
+        if (_replayNumber == 0) _replayNumber = Context.Resolver.NextStamp();
+    }
+
+    /// <summary>Returns true if a batch was sent.</summary>
+    private bool SendEvents()
+    {
+        var events = Topic.Events;
+        while (_cursor < (_position!.ListFrom is null ? events.End : _eventsBeforePage))
+        {
+            var batch = WithoutRepeats(InPart(events.Read(ref _cursor, _joinedAt, Request.OmitsValues)));
+            if (batch.IsEmpty) continue;
+            Send(batch);
+            return true;
+        }
+
+        _replayNumber = 0;
+        return false;
+    }
+
+    /// <summary>
+    /// Advances the position past the events that the watcher has passed. If a later event has replaced one of them, a later change has
+    /// caused that event, so a replay from the position delivers the key too.
+    /// </summary>
+    private void Checkpoint()
+    {
+        if (!_isJoined || _replay is not null || _version == TopicPositions.NoVersion) return;
+        if (_cursor == Topic.Events.End)
+        {
+            (_position, _checkpoint) = (Topic.Advance(_position!, _version), null);
+        }
+        else if (_checkpoint is not { } checkpoint)
+        {
+            _checkpoint = (Topic.Advance(_position!, _version), Topic.Events.End);
+        }
+        else if (_cursor >= checkpoint.Event)
+        {
+            // A listing may have delivered further values since the checkpoint, whose expiries only the current position includes.
+            var expiry = checkpoint.Position.ListFrom is null ? ResolvedKey.Never : _position!.NextExpiry;
+            var later = checkpoint.Position with { ListFrom = _position!.ListFrom };
+            (_position, _checkpoint) = (later with { NextExpiry = Math.Min(later.NextExpiry, expiry) }, null);
+        }
+    }
+
+    private ImmutableArray<WatchEvent> InPart(ImmutableArray<WatchEvent> events) => Request.Part.IsWhole
+        ? events
+        : events.RemoveAll(item => !Request.Part.Contains((item is KeyChanged changed ? changed.Key : ((KeyDeleted)item).Key).Span));
+
+    private ImmutableArray<WatchEvent> WithoutRepeats(ImmutableArray<WatchEvent> events) =>
+        _replayNumber == 0 ? events : Context.Delivered.Filter(_replayNumber, events);
 }

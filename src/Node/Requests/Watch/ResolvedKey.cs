@@ -8,7 +8,7 @@ namespace AkkaKv.Node;
 internal sealed class ResolvedKey
 {
     /// <summary>The <see cref="NextExpiry"/> of a key that does not expire.</summary>
-    public const long Never = ResumeToken.MaximumNumber;
+    public const long Never = (1L << 48) - 1;
 
     /// <summary>The approximate size of a buffered event without its key and values.</summary>
     private const int OverheadBytes = 640;
@@ -23,16 +23,13 @@ internal sealed class ResolvedKey
         if (state.Row is not { } row) return;
         // A value is a slice of a network frame, which a buffered event must not keep alive.
         _row = row with { Versions = [.. row.Versions.Select(version => version with { Value = version.Value.ToArray() })] };
-        var deleted = 0;
         foreach (var version in row.Versions)
         {
             Bytes += version.Value.Length;
             NextExpiry = Math.Min(NextExpiry, version.ExpiresAtUnixMilliseconds ?? Never);
-            if (version.IsDeleted) deleted++;
         }
 
-        // The ETag stays the same when a sibling expires, or when only the version vector advances.
-        Fingerprint = XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(row.ETag + row.Version), deleted) | 1;
+        Fingerprint = FingerprintOf(row);
     }
 
     public ReadOnlyMemory<byte> Key { get; }
@@ -53,6 +50,10 @@ internal sealed class ResolvedKey
 
     /// <summary>The approximate memory that the event takes.</summary>
     public int Bytes { get; }
+
+    /// <summary>The ETag stays the same when a sibling expires, or when only the version vector advances.</summary>
+    public static ulong FingerprintOf(Found row) =>
+        XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(row.ETag + row.Version), row.Versions.Count(version => version.IsDeleted)) | 1;
 
     public WatchEvent ToEvent(bool omitsValues) =>
         _row is null ? _event ??= new KeyDeleted(Key)

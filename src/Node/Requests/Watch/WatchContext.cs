@@ -28,5 +28,19 @@ internal sealed class WatchContext
     /// <summary>The watchers that wait for a batch, in the order in which they began to wait.</summary>
     public LinkedList<Watcher> Waiting { get; } = [];
 
-    public Guid ClusterId => Resolver.Ring.Document.ClusterId;
+    public DeliveredStates Delivered { get; } = new();
+
+    public Ring Ring => Resolver.Ring;
+
+    /// <summary>The number of replicas in this node's data center.</summary>
+    public int LocalReplicas { get; private set; }
+
+    public Guid ClusterId => Ring.Document.ClusterId;
+
+    public void UseRing(Ring ring)
+    {
+        Resolver.Ring = ring;
+        LocalReplicas = LogGaps.ReplicasOf(ring, Environment.Self);
+        Feeds.UseRing(ring);
+    }
 }

@@ -30,6 +30,9 @@ internal sealed record WatchEnvironment(
     /// <summary>Whether a node is known to support <see cref="NodeFeature.Watch"/>.</summary>
     public Func<ReplicaId, bool> SupportsWatch { get; init; } = _ => true;
 
+    /// <summary>Whether a node is known to support <see cref="NodeFeature.ChangeLogs"/>.</summary>
+    public Func<ReplicaId, bool> KeepsChanges { get; init; } = _ => true;
+
     /// <summary>Whether the first node, a peer, has recently reported that it can reach the second.</summary>
     public Func<ReplicaId, ReplicaId, bool> IsReachableFrom { get; init; } = (_, _) => false;
 

@@ -21,12 +21,20 @@ internal sealed class WatchHandle
     private List<(WatchSubscription, WatchCommand)> _commands = [];
     private Action? _wake;
     private volatile int _count;
+    private volatile bool _hasHandedOver;
 
     /// <summary>The number of open watches. Set by the actor.</summary>
     public int Count
     {
         get => _count;
         set => _count = value;
+    }
+
+    /// <inheritdoc cref="WatchHub.HasHandedOver"/>
+    public bool HasHandedOver
+    {
+        get => _hasHandedOver;
+        set => _hasHandedOver = value;
     }
 
     /// <summary>Creates a watch, which starts with its first read. The caller checks the user's rights.</summary>

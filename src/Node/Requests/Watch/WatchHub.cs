@@ -17,6 +17,9 @@ internal sealed class WatchHub : IFeedListener, IResolverListener
 {
     private const long SweepMilliseconds = 1_000;
 
+    /// <summary>How often the states that replays have delivered are aged, if their number does not cause it.</summary>
+    private const long AgingMilliseconds = 60_000;
+
     private static readonly NotReady Isolated = new("it cannot reach a majority of the nodes in its data center");
     private static readonly NotReady Stalled = new("it cannot reach a majority of the owners of a watched key");
 
@@ -26,12 +29,14 @@ internal sealed class WatchHub : IFeedListener, IResolverListener
     private readonly EventBuffer _buffer;
     private readonly ExpiryBudget _expiryBudget;
     private readonly StallDetector _stalls;
+    private readonly LogHandover _handover;
     private readonly List<WatchTopic> _matches = [];
 
     /// <summary>The topics whose watchers may have something to receive.</summary>
     private readonly HashSet<WatchTopic> _changed = [];
     private Ring? _ring;
     private long _sweepAt;
+    private long _agingAt;
 
     /// <summary>Since when this node has served watches without reaching a majority; null if it reaches one.</summary>
     private long? _isolatedSince;
@@ -43,10 +48,14 @@ internal sealed class WatchHub : IFeedListener, IResolverListener
         _buffer = new EventBuffer(environment.Settings.BufferBytes);
         _expiryBudget = new ExpiryBudget(environment.Settings.MaxExpiries);
         _stalls = new StallDetector(environment);
+        _handover = new LogHandover(environment, _context.Scheduler);
     }
 
     /// <summary>The number of open watches.</summary>
     public int Count { get; private set; }
+
+    /// <summary>True if this node is leaving, and another member has its change log.</summary>
+    public bool HasHandedOver => _handover.IsDone;
 
     /// <summary>When <see cref="Flush"/> is next due, in monotonic milliseconds; <see cref="long.MaxValue"/> for never.</summary>
     public long DueAt => Math.Min(_context.Scheduler.DueAt, Count > 0 || _context.Scheduler.HasCalls ? _sweepAt : long.MaxValue);
@@ -56,7 +65,7 @@ internal sealed class WatchHub : IFeedListener, IResolverListener
     {
         var filter = new KeyFilter(request.Key.ToArray(), request.IsPrefix);
         ResumeToken? token = null;
-        var failure = Validate(filter) ?? CheckCluster() ?? ParseToken(request.ResumeToken, filter, out token);
+        var failure = Validate(filter, request.Part) ?? CheckCluster() ?? ParseToken(request, filter, out token);
         if (Count >= _environment.Settings.MaxWatches) failure ??= new TooManyWatches(_environment.Settings.MaxWatches);
         if (failure is not null)
         {
@@ -68,7 +77,7 @@ internal sealed class WatchHub : IFeedListener, IResolverListener
         Watcher watcher = filter.IsPrefix
             ? new PrefixWatcher(_context, topic, request, token, consumer)
             : new KeyWatcher(_context, topic, request, (KeyToken?)token, consumer);
-        topic.Watchers.Add(watcher);
+        topic.Add(watcher);
         Count++;
         return watcher;
     }
@@ -77,7 +86,7 @@ internal sealed class WatchHub : IFeedListener, IResolverListener
     {
         var topic = watcher.Topic;
         watcher.End();
-        if (!topic.Watchers.Remove(watcher)) return;
+        if (!topic.Remove(watcher)) return;
         Count--;
         if (!topic.IsClosed) return;
         _topics.Remove(topic.Filter);
@@ -93,22 +102,30 @@ internal sealed class WatchHub : IFeedListener, IResolverListener
     public void UseRing(Ring ring)
     {
         if (ring.Epoch <= _ring?.Epoch) return;
-        var (epoch, configuration) = (_ring?.Epoch, _context.Feeds.Configuration);
-        _ring = _context.Resolver.Ring = ring;
-        _context.Feeds.UseRing(ring);
+        var (epoch, members) = (_ring?.Epoch, _ring?.Document.Members.Length);
+        _ring = ring;
+        _context.UseRing(ring);
+        _handover.UseRing(ring);
         foreach (var topic in _topics.Values)
         {
             _context.Feeds.Subscribe(topic);
+            var isReconfigured = topic.UseRing();
             if (!topic.Filter.IsPrefix)
             {
                 // A former owner's last report may never arrive.
                 var hasMoved = ring.PartitionAt(ring.PartitionOf(Token.Of(topic.Filter.Key.Span))).ChangedInEpoch > epoch;
-                if (!hasMoved && _context.Feeds.Configuration == configuration) continue;
+                if (!hasMoved && !isReconfigured) continue;
                 foreach (var owner in topic.Members) ReadAgain(topic, owner);
             }
-            else if (_context.Feeds.Configuration != configuration)
+            else if (isReconfigured)
             {
                 topic.Reset(WatchResetReason.ChangesLost);
+            }
+            else
+            {
+                // A member may have joined and left again since the last ring that this node has seen.
+                if (ring.Document.Members.Length != members) topic.Positions.OnMembersChanged();
+                _changed.Add(topic);
             }
         }
     }
@@ -133,9 +150,10 @@ internal sealed class WatchHub : IFeedListener, IResolverListener
 
     void IFeedListener.OnSubscribed(ReplicaId member, KeyFilter filter, long position)
     {
-        if (_topics.Find(filter) is not { } topic || !topic.Confirm(member, position)) return;
+        if (_topics.Find(filter) is not { } topic || !topic.Members.Contains(member)) return;
+        if (!topic.Positions.Confirm(member, position)) return;
         // The member's earlier changes are unknown to the watchers that have started without it.
-        if (filter.IsPrefix) topic.Reset(WatchResetReason.ChangesLost);
+        if (filter.IsPrefix) _changed.Add(topic);
         else ReadAgain(topic, member);
     }
 
@@ -147,10 +165,18 @@ internal sealed class WatchHub : IFeedListener, IResolverListener
 
     void IFeedListener.OnSessionLost(ReplicaId member)
     {
-        foreach (var topic in _topics.Values) topic.Unconfirm(member);
+        foreach (var topic in _topics.Values) topic.Positions.Unconfirm(member);
     }
 
-    bool IResolverListener.IsWatched(ReadOnlyMemory<byte> key) => _topics.Match(key, _matches).Count > 0;
+    bool IResolverListener.IsWatched(ReadOnlyMemory<byte> key)
+    {
+        foreach (var topic in _topics.Match(key, _matches))
+        {
+            if (topic.IsWatched(key.Span)) return true;
+        }
+
+        return false;
+    }
 
     void IResolverListener.OnResolved(ResolvedKey resolved, List<ChangeReport> reports)
     {
@@ -163,11 +189,12 @@ internal sealed class WatchHub : IFeedListener, IResolverListener
         }
     }
 
-    private static RequestFailure? Validate(KeyFilter filter) =>
+    private static RequestFailure? Validate(KeyFilter filter, KeyPart part) =>
         filter.Key.Length > KeyLimits.MaximumBytes || filter is { IsPrefix: false, Key.IsEmpty: true }
             ? new KeyTooLarge(filter.Key.Length, KeyLimits.MaximumBytes)
         : !filter.IsPrefix && ReservedKeys.IsInternal(filter.Key.Span)
             ? new BadRequest("The key is reserved for the cluster's own state. Use another key.")
+        : !part.IsValid ? new BadRequest($"A watch can be divided into at most {KeyPart.MaximumCount} parts.")
         : null;
 
     private RequestFailure? CheckCluster()
@@ -181,10 +208,11 @@ internal sealed class WatchHub : IFeedListener, IResolverListener
             : null;
     }
 
-    private BadRequest? ParseToken(string text, KeyFilter filter, out ResumeToken? token)
+    private BadRequest? ParseToken(WatchKeys request, KeyFilter filter, out ResumeToken? token)
     {
-        token = ResumeToken.Parse(text, _context.ClusterId, filter);
-        return text.Length == 0 || token is not null ? null : new BadRequest(
+        token = ResumeToken.Parse(request.ResumeToken, _context.ClusterId, filter);
+        if (token is PrefixToken prefix && prefix.Part != request.Part) token = null;
+        return request.ResumeToken.Length == 0 || token is not null ? null : new BadRequest(
             "The resume token is malformed, or belongs to another key, prefix or cluster. Start the watch again without a token.");
     }
 
@@ -239,6 +267,12 @@ internal sealed class WatchHub : IFeedListener, IResolverListener
         if (Count > 0) EndStalledWatches();
         foreach (var feed in _context.Feeds.All) feed.Flush();
         _context.Expiries.Sweep();
+        if (now >= _agingAt)
+        {
+            _agingAt = now + AgingMilliseconds;
+            _context.Delivered.Age();
+        }
+
         var idleSince = now - (long)_environment.Settings.ProgressInterval.TotalMilliseconds;
         while (_context.Waiting.First?.Value is { } watcher && watcher.WaitingSince <= idleSince) watcher.ReportProgress();
     }

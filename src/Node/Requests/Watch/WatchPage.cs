@@ -3,37 +3,53 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Identifies a page of a topic's keys. Compares by content.</summary>
+/// <summary>Identifies a page of a topic's keys. Callers whose queries are equal can share a read.</summary>
+internal abstract record PageQuery;
+
+/// <summary>A page of the existing keys.</summary>
 /// <param name="From">The inclusive lower bound; empty for the first page.</param>
-/// <param name="Since">For a replay, limits the page to the keys that have changed since this token; null for a listing.</param>
-internal readonly record struct PageQuery(ReadOnlyMemory<byte> From, PrefixToken? Since)
+internal sealed record Listing(ReadOnlyMemory<byte> From) : PageQuery
 {
-    public bool Equals(PageQuery other) => From.Span.SequenceEqual(other.From.Span) && Positions.SequenceEqual(other.Positions);
+    public KeyPart Part { get; init; }
 
-    public override int GetHashCode() => Positions.Aggregate(KeyComparer.Instance.GetHashCode(From), HashCode.Combine);
+    /// <summary>Also reads the keys whose values have expired since this Unix time, in milliseconds; null for none.</summary>
+    public long? ExpiredSince { get; init; }
 
-    private ImmutableArray<long> Positions => Since?.Positions ?? [];
+    public bool Equals(Listing? other) =>
+        other is not null && From.Span.SequenceEqual(other.From.Span) && (Part, ExpiredSince) == (other.Part, other.ExpiredSince);
+
+    public override int GetHashCode() => KeyComparer.Instance.GetHashCode(From);
 }
 
-/// <summary>The current states of consecutive keys of a topic.</summary>
+/// <summary>A page of the keys that have changed since a token.</summary>
+/// <param name="Since">The token.</param>
+/// <param name="Until">The present members to ask, each with the position from which on the watcher receives its changes as events.</param>
+internal sealed record Replay(PrefixToken Since, IReadOnlyDictionary<ReplicaId, long> Until) : PageQuery
+{
+    public bool Equals(Replay? other) => other is not null && Since.Equals(other.Since) && Until.SequenceEqual(other.Until);
+
+    public override int GetHashCode() => Since.GetHashCode();
+}
+
+/// <summary>The current states of some keys of a topic.</summary>
 /// <param name="keys">The keys. Those of a prefix's listing all have a value.</param>
-/// <param name="next">The start of the next page; empty if this is the last.</param>
-internal sealed class WatchPage(IReadOnlyList<ResolvedKey> keys, ReadOnlyMemory<byte> next)
+internal sealed class WatchPage(IReadOnlyList<ResolvedKey> keys)
 {
     private ImmutableArray<WatchEvent>? _events;
     private ImmutableArray<WatchEvent>? _eventsWithoutValues;
 
     public IReadOnlyList<ResolvedKey> Keys => keys;
 
-    public ReadOnlyMemory<byte> Next => next;
+    public bool IsLast { get; init; }
 
-    public bool IsLast => next.IsEmpty;
+    /// <summary>For a listing, the start of the next page.</summary>
+    public ReadOnlyMemory<byte> Next { get; init; }
+
+    /// <summary>For a replay, the token after this page; null if the members no longer have the changes that it needs.</summary>
+    public PrefixToken? Token { get; init; }
 
     /// <summary>Set if the page could not be read.</summary>
     public RequestFailure? Failure { get; init; }
-
-    /// <summary>True if a member no longer has the changes that a replay needs.</summary>
-    public bool IsExpired { get; init; }
 
     public ImmutableArray<WatchEvent> ToEvents(bool omitsValues) => omitsValues
         ? _eventsWithoutValues ??= [.. keys.Select(key => key.ToEvent(omitsValues))]

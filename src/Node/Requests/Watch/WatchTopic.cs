@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using System.IO.Hashing;
+using System.Runtime.InteropServices;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -12,8 +14,8 @@ internal sealed class WatchTopic(WatchContext context, KeyFilter filter, EventBu
 {
     private const long RecheckMilliseconds = 250;
 
-    /// <summary>The members that have confirmed the subscription, each with the position after which it sends all changes.</summary>
-    private readonly Dictionary<ReplicaId, long> _confirmed = [];
+    /// <summary>The number of watchers of each part.</summary>
+    private readonly Dictionary<KeyPart, int> _parts = new(1);
 
     /// <summary>The <see cref="KeyResolver.NextStamp"/> at which a watcher last joined.</summary>
     private long _lastJoin;
@@ -30,6 +32,8 @@ internal sealed class WatchTopic(WatchContext context, KeyFilter filter, EventBu
 
     public HashSet<Watcher> Watchers { get; } = [];
 
+    public TopicPositions Positions { get; } = new(context);
+
     public TopicEvents Events { get; } = new(buffer);
 
     public TopicExpiries Expiries { get; } = new(budget);
@@ -40,27 +44,77 @@ internal sealed class WatchTopic(WatchContext context, KeyFilter filter, EventBu
     /// <summary>The token of a prefix's watcher that must list again.</summary>
     public string ListingToken => field ??= new ListingToken().Format(context.ClusterId, filter);
 
-    /// <summary>The token of a prefix's watcher that has passed all events.</summary>
-    public string CurrentToken
+    /// <summary>
+    /// A hash of what can change the keys' states without a commit: their conflict rules, and a recovery of the cluster. A watcher of a
+    /// prefix is reset when it changes.
+    /// </summary>
+    public uint Configuration { get; private set; } = ConfigurationOf(context.Ring, filter);
+
+    public bool IsConfirmedBy(ReplicaId member) => Positions.IsConfirmedBy(member);
+
+    /// <summary>Adopts the hub's ring. Returns true if the <see cref="Configuration"/> has changed.</summary>
+    public bool UseRing()
     {
-        get
-        {
-            var (feeds, expiry) = (context.Feeds, Expiries.Earliest);
-            if (_token is var (value, text) && (value.Configuration, value.NextExpiry) == (feeds.Configuration, expiry) && IsCurrent(value))
-                return text;
-            var token = new PrefixToken(feeds.Configuration, expiry, [.. feeds.All.Select(PositionIn)]);
-            _token = (token, token.Format(context.ClusterId, filter));
-            return _token.Value.Text;
-        }
+        var before = Configuration;
+        Configuration = ConfigurationOf(context.Ring, filter);
+        return Configuration != before;
     }
 
-    public bool IsConfirmedBy(ReplicaId member) => _confirmed.ContainsKey(member);
+    public void Add(Watcher watcher)
+    {
+        Watchers.Add(watcher);
+        // The changes of a part that nobody has watched were not read, so their expiries are unknown.
+        if (CollectionsMarshal.GetValueRefOrAddDefault(_parts, watcher.Part, out _)++ == 0) _tracksAllExpiries = false;
+    }
 
-    /// <summary>Returns true if the member had not confirmed the subscription before.</summary>
-    public bool Confirm(ReplicaId member, long position) => Members.Contains(member) && _confirmed.TryAdd(member, position);
+    public bool Remove(Watcher watcher)
+    {
+        if (!Watchers.Remove(watcher)) return false;
+        if (--_parts[watcher.Part] == 0) _parts.Remove(watcher.Part);
+        return true;
+    }
 
-    /// <summary>Returns true if the member had confirmed the subscription.</summary>
-    public bool Unconfirm(ReplicaId member) => _confirmed.Remove(member);
+    /// <summary>True if a watcher's part contains a key that matches the filter.</summary>
+    public bool IsWatched(ReadOnlySpan<byte> key)
+    {
+        foreach (var part in _parts.Keys)
+        {
+            if (part.Contains(key)) return true;
+        }
+
+        return false;
+    }
+
+    /// <summary>The token of a prefix's watcher that starts now.</summary>
+    public PrefixToken StartOf(KeyPart part) => new()
+    {
+        Configuration = Configuration,
+        Positions = Positions.Current(),
+        KnownMembers = context.Ring.Document.Members.Length,
+        Replicas = context.LocalReplicas,
+        NextExpiry = Expiries.Earliest,
+        Time = context.Environment.WallTime / 1_000,
+        Part = part,
+    };
+
+    /// <summary>The token of a prefix's watcher that has passed all events.</summary>
+    /// <param name="token">Its last token.</param>
+    /// <param name="version">The <see cref="TopicPositions.Version"/> that it is in sync with.</param>
+    public PrefixToken Advance(PrefixToken token, long version)
+    {
+        var now = context.Environment.WallTime / 1_000;
+        token = token with { Positions = Positions.Advance(token.Positions, version), NextExpiry = Expiries.Earliest, Time = now };
+        if (version != Positions.Version) return token;
+        if (token.Replicas != context.LocalReplicas) token = token with { Replicas = context.LocalReplicas };
+        return token.Gaps.IsEmpty ? token : LogGaps.Forget(token, context.Ring, now, Positions.AreAllLocalMembersReporting);
+    }
+
+    /// <summary>Formats a token. Watchers that keep up have equal ones.</summary>
+    public string Format(PrefixToken token)
+    {
+        if (!token.Equals(_token?.Value)) _token = (token, token.Format(context.ClusterId, filter));
+        return _token!.Value.Text;
+    }
 
     /// <summary>
     /// Returns true if a member is expected to confirm the subscription soon. The topic then wakes its watchers again shortly.
@@ -79,7 +133,7 @@ internal sealed class WatchTopic(WatchContext context, KeyFilter filter, EventBu
     }
 
     /// <summary>Returns the stamp from which on a watcher receives the results of reads.</summary>
-    public long Join() => _lastJoin = context.Resolver.NextStamp();
+    public long Join() => _lastJoin = context.Resolver.Join();
 
     /// <summary>Lists the prefix in the background to learn when its values expire, unless that has been done.</summary>
     public void TrackAllExpiries()
@@ -116,15 +170,18 @@ internal sealed class WatchTopic(WatchContext context, KeyFilter filter, EventBu
         foreach (var watcher in Watchers) watcher.Advance();
     }
 
-    private bool IsCurrent(PrefixToken token)
+    private static uint ConfigurationOf(Ring ring, KeyFilter filter)
     {
-        for (var i = 0; i < token.Positions.Length; i++)
-        {
-            if (token.Positions[i] != PositionIn(context.Feeds.All[i])) return false;
-        }
-
-        return true;
+        var document = ring.Document;
+        var within = document.ConflictRules.Where(rule => filter.IsPrefix && rule.Prefix.Length > filter.Key.Length)
+            .Where(rule => rule.Prefix.AsSpan().StartsWith(filter.Key.Span));
+        ulong[] identity =
+        [
+            (ulong)document.Generation,
+            (ulong)(document.Epoch / RingChange.RecoveryEpochs),
+            (ulong)ring.Conflicts.Of(filter.Key.Span),
+            .. within.Select(rule => XxHash3.HashToUInt64(rule.Prefix.AsSpan(), (long)rule.Policy)).Order(),
+        ];
+        return XxHash32.HashToUInt32(MemoryMarshal.AsBytes(identity.AsSpan()));
     }
-
-    private long PositionIn(ChangeFeed feed) => _confirmed.TryGetValue(feed.Member, out var start) ? Math.Max(start, feed.Position) : 0;
 }

@@ -37,6 +37,9 @@ internal abstract class Watcher
 
     public WatchTopic Topic { get; }
 
+    /// <summary>The keys of a prefix that it watches.</summary>
+    public KeyPart Part => Topic.Filter.IsPrefix ? Request.Part : default;
+
     /// <summary>When the pending <see cref="Read"/> began, in monotonic milliseconds.</summary>
     public long WaitingSince { get; private set; }
 

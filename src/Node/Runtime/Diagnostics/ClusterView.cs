@@ -60,6 +60,8 @@ internal sealed record ClusterView(string Name, Ring Ring)
     /// <summary>The restore that is running or was interrupted; null if there is none.</summary>
     public RestoreState? UnfinishedRestore { get; init; }
 
+    public IReadOnlyList<FeedInfo> Feeds { get; init; } = [];
+
     /// <summary>When the snapshot was taken.</summary>
     public DateTimeOffset Now { get; init; }
 
@@ -113,6 +115,7 @@ internal sealed record ClusterView(string Name, Ring Ring)
             ReplacesMembers = context.Settings.Cluster.ReplaceAfter is not null,
             Autoscaler = node.Autoscaler.Latest ?? node.Reports.PeerAutoscaler,
             UnfinishedRestore = node.Backups.LastRestore.Unfinished,
+            Feeds = node.Feeds.Describe(ring),
             Now = context.Time.GetUtcNow(),
             Moves = node.Moves.Statistics,
             IsPaused = node.Moves.IsPaused,

@@ -28,6 +28,7 @@ internal static class NodeGauges
         ShowSpace(meter, parts);
         ShowCertificates(meter, parts);
         ScalingGauges.Show(meter, parts);
+        parts.Feeds.Show(meter);
     }
 
     private static void ShowRequests(Meter meter, NodeParts parts)

@@ -38,6 +38,7 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
         RepairJobs = new RepairJobsHandle(jobExchange);
         Reclaim = new ReclaimHandle(context, disk, Peers, memberActors.QueryCompactionAsync);
         Backups = new BackupHandle(context, Replicas.AskAsync);
+        Feeds = new FeedMonitor(this);
         Gateway = new RouterGateway(this);
         Transactions = new TransactionsHandle(this);
         Certificates = new NodeCertificates(context.Settings.Security, context.Time);
@@ -97,6 +98,8 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
     public ReclaimHandle Reclaim { get; }
 
     public BackupHandle Backups { get; }
+
+    public FeedMonitor Feeds { get; }
 
     public RouterGateway Gateway { get; }
 

@@ -42,7 +42,7 @@ internal sealed record StoreEnvironment
     /// <summary>Receives spans and slow disk operations.</summary>
     public required NodeMeters Meters { get; init; }
 
-    public static StoreEnvironment Of(NodeContext node, NodeDisk disk, IChangeSink changes) => new()
+    public static StoreEnvironment Of(NodeContext node, NodeDisk disk) => new()
     {
         Stores = disk.Stores,
         KeyIndexes = disk.KeyIndexes,
@@ -52,7 +52,7 @@ internal sealed record StoreEnvironment
         AppliedRing = disk.AppliedRing,
         Gate = disk.Gate,
         Metadata = disk.Metadata,
-        Changes = changes,
+        Changes = disk.Changes,
         TransactionRows = disk.TransactionRows,
         LastChanges = disk.LastChanges,
         Meters = node.Meters,

@@ -79,6 +79,7 @@ public sealed class OpenApiResponseTests : IAsyncLifetime, IAsyncDisposable
     private async Task CheckStrongKeysAsync()
     {
         await CheckAsync(200, "POST /cluster/plan:rule?prefix=strong/&policy=strong");
+        await CheckAsync(200, "POST /cluster/plan:feed?prefix=product/&retention=3600");
         await CheckAsync(200, "POST /cluster/plan:rule?prefix=%FF&policy=last-write-wins");
         await CheckAsync(200, "POST /cluster/commit");
         foreach (var node in _cluster.Nodes)

@@ -141,7 +141,7 @@ public sealed class PartitionPullTests
 
         public long Bytes { get; set; }
 
-        public IBulkLoad Begin(TokenRange range, int? store = null, long? arrivalEpoch = null) => new Load(this);
+        public IBulkLoad Begin(TokenRange range, int? store = null, long? arrivalEpoch = null, bool isCopy = false) => new Load(this);
 
         public Task<ReplicaReply> AskAsync(RepairRequest request, CancellationToken cancellation) =>
             throw new InvalidOperationException("The sources have no Merkle trees.");

@@ -1,3 +1,5 @@
+using System.Buffers.Text;
+using System.IO.Hashing;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
@@ -11,11 +13,11 @@ public sealed class ResumeTokenTests
     [Fact]
     public void Tokens_should_survive_a_round_trip()
     {
-        var token = new PrefixToken(0xFEDC_BA98, 1_800_000_000_000, [0, 1, ResumeToken.MaximumNumber]);
-        var parsed = Assert.IsType<PrefixToken>(ResumeToken.Parse(token.Format(Cluster, Prefix), Cluster, Prefix));
+        var plain = TokenOf(0, 1, long.MaxValue);
+        var full = plain with { Part = new KeyPart(3, 8), Gaps = [0, 2], GapTime = 7, ListFrom = "users/k"u8.ToArray() };
 
-        Assert.Equal((token.Configuration, token.NextExpiry), (parsed.Configuration, parsed.NextExpiry));
-        Assert.Equal<long>(token.Positions, parsed.Positions);
+        foreach (var token in new[] { plain, full, full with { ListFrom = ReadOnlyMemory<byte>.Empty } })
+            Assert.Equal(token, ResumeToken.Parse(token.Format(Cluster, Prefix), Cluster, Prefix));
         Assert.IsType<ListingToken>(ResumeToken.Parse(new ListingToken().Format(Cluster, Prefix), Cluster, Prefix));
         Assert.Equal(new KeyToken(ulong.MaxValue), ResumeToken.Parse(new KeyToken(ulong.MaxValue).Format(Cluster, Key), Cluster, Key));
     }
@@ -23,16 +25,34 @@ public sealed class ResumeTokenTests
     [Fact]
     public void Token_of_500_members_should_fit_in_a_header()
     {
-        var text = new PrefixToken(1, 1, [.. Enumerable.Repeat(ResumeToken.MaximumNumber, 500)]).Format(Cluster, Prefix);
+        var text = TokenOf([.. Enumerable.Repeat((1_000L << ChangeLog.CounterBits) + 10_000_000_000, 500)]).Format(Cluster, Prefix);
 
-        Assert.InRange(text.Length, 1, 4_096);
+        Assert.InRange(text.Length, 1, 6_000);
         Assert.Matches("^[A-Za-z0-9_-]+$", text);
+    }
+
+    [Fact]
+    public void Tokens_should_have_a_length_that_earlier_releases_accept()
+    {
+        var lengths = Enumerable.Range(1, 12).Select(members => TokenOf(new long[members]).Format(Cluster, Prefix))
+            .Select(text => Base64Url.DecodeFromChars(text).Length);
+
+        Assert.All(lengths, length => Assert.Equal(0, (length - 15) % 6));
+    }
+
+    [Fact]
+    public void Token_of_an_earlier_release_should_reset_its_watch()
+    {
+        byte[] body = [3, .. new byte[10 + (3 * 6)]];
+        var checksum = BitConverter.GetBytes(XxHash32.HashToUInt32([.. Cluster.ToByteArray(), .. body, .. Prefix.Key.Span]));
+
+        Assert.IsType<ListingToken>(ResumeToken.Parse(Base64Url.EncodeToString([.. body, .. checksum]), Cluster, Prefix));
     }
 
     [Fact]
     public void Token_of_another_watch_should_be_rejected()
     {
-        var text = new PrefixToken(1, 2, [3, 4, 5]).Format(Cluster, Prefix);
+        var text = TokenOf(3, 4, 5).Format(Cluster, Prefix);
 
         Assert.Null(ResumeToken.Parse(text, Guid.Empty, Prefix));
         Assert.Null(ResumeToken.Parse(text, Cluster, Key));
@@ -43,7 +63,7 @@ public sealed class ResumeTokenTests
     [Fact]
     public void Truncated_or_changed_token_should_be_rejected()
     {
-        var text = new PrefixToken(1, 2, [3, 4, 5]).Format(Cluster, Prefix);
+        var text = TokenOf(3, 4, 5).Format(Cluster, Prefix);
         for (var at = 0; at < text.Length; at++)
         {
             Assert.Null(ResumeToken.Parse(text[..at], Cluster, Prefix));
@@ -51,4 +71,14 @@ public sealed class ResumeTokenTests
                 Assert.Null(ResumeToken.Parse($"{text[..at]}{other}{text[(at + 1)..]}", Cluster, Prefix));
         }
     }
+
+    private static PrefixToken TokenOf(params long[] positions) => new()
+    {
+        Configuration = 0xFEDC_BA98,
+        Positions = [.. positions.Select((position, member) => new MemberPosition(member, position))],
+        KnownMembers = positions.Length,
+        Replicas = 3,
+        NextExpiry = 1_800_000_000_000,
+        Time = 1_800_000_000,
+    };
 }

@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Builds the ring with which a restore begins: it has the backup's rules, and a higher revision floor. Pure.</summary>
+/// <summary>Builds the ring with which a restore begins: it has the backup's rules and feeds, and a higher revision floor. Pure.</summary>
 internal static class RestoreRing
 {
     /// <summary>JavaScript clients read fencing tokens exactly up to this value, and ballots stay within their counters.</summary>
@@ -26,6 +26,7 @@ internal static class RestoreRing
             RevisionFloor = Math.Max(ring.RevisionFloor, RevisionFloorOf(request, now, minimumToken)),
         };
         next = RuleEdits(ring, request).Where(edit => !Weakens(ring, edit)).Aggregate(next, RuleChange.Apply);
+        next = FeedEdits(ring, request).Aggregate(next, (before, edit) => edit.ApplyTo(before));
         // Owners then reject coordinators that still use the old floor or a register that they cached earlier.
         return RuleChange.Fenced(next);
     }
@@ -64,6 +65,12 @@ internal static class RestoreRing
         if (inherited != PolicyOf(ring, prefix.AsSpan())) edits.Add(new RuleEdit(prefix, inherited));
         return edits;
     }
+
+    /// <summary>Declares the backup's feeds within the restored prefix. The cluster's own feeds stay as they are.</summary>
+    private static IEnumerable<FeedEdit> FeedEdits(RingDocument ring, RestoreRequest request) => request.Source.Feeds
+        .Where(feed => GatedFeature.Feeds.IsEnabledIn(ring) && feed.Prefix.AsSpan().StartsWith(request.Prefix.AsSpan()))
+        .Where(feed => !ring.Feeds.Any(own => own.Prefix.AsSpan().SequenceEqual(feed.Prefix.AsSpan())))
+        .Select(feed => new FeedEdit(feed.Prefix, feed.Retention) { LimitBytes = feed.LimitBytes });
 
     private static bool Weakens(RingDocument ring, RuleEdit edit) =>
         edit.Policy != ConflictPolicy.Strong && PolicyOf(ring, edit.Prefix.AsSpan()) == ConflictPolicy.Strong;

@@ -14,8 +14,8 @@ internal sealed class BulkLoader(IRecordWriter writer, PurgeTable purges, int st
     public LoadLimits Limits { get; init; } = new();
 
     /// <inheritdoc/>
-    public IBulkLoad Begin(TokenRange range, int? store = null, long? arrivalEpoch = null) =>
-        new BulkLoad(range, store, stores, Targets, Limits, new MergeQueue(writer), purges) { ArrivalEpoch = arrivalEpoch };
+    public IBulkLoad Begin(TokenRange range, int? store = null, long? arrivalEpoch = null, bool isCopy = false) =>
+        new BulkLoad(range, store, stores, Targets, Limits, new MergeQueue(writer, isCopy), purges) { ArrivalEpoch = arrivalEpoch };
 }
 
 /// <summary>The sizes that shape a bulk load's chunks. They count row keys and records.</summary>

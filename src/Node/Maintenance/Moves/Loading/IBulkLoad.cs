@@ -11,7 +11,8 @@ internal interface IBulkLoader
     /// <param name="arrivalEpoch">
     /// If this node is receiving the partition as a new owner, the ring epoch in which the move began. Only then are strong keys ingested.
     /// </param>
-    IBulkLoad Begin(TokenRange range, int? store = null, long? arrivalEpoch = null);
+    /// <param name="isCopy">True if the rows come from an owner, which has already reported them to watchers.</param>
+    IBulkLoad Begin(TokenRange range, int? store = null, long? arrivalEpoch = null, bool isCopy = false);
 }
 
 /// <summary>

@@ -21,4 +21,7 @@ internal sealed record IngestionTarget(TryBeginIngestion TryBegin, RecordMerge M
 
     /// <summary>The store's key index; null if it has none.</summary>
     public KeyIndex? Keys { get; init; }
+
+    /// <summary>Knows which keys are watched; null if none is.</summary>
+    public IChangeSink? Changes { get; init; }
 }

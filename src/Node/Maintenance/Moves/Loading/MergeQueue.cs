@@ -3,12 +3,15 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>The rows of a bulk load's chunk that take the ordinary write path, which merges them with the local records.</summary>
-internal sealed class MergeQueue(IRecordWriter writer)
+internal sealed class MergeQueue(IRecordWriter writer, bool isCopy = false)
 {
     /// <summary>Enough writes to share their fsyncs, but few enough that a client's write does not queue long behind them.</summary>
     private const int ConcurrentWrites = 512;
 
     private readonly List<ReplicaStore> _writes = [];
+
+    /// <inheritdoc cref="ReplicaStore.IsCopy"/>
+    public bool IsCopy => isCopy;
 
     /// <summary>The size of the queued keys and records.</summary>
     public long Bytes { get; private set; }
@@ -16,7 +19,7 @@ internal sealed class MergeQueue(IRecordWriter writer)
     /// <summary>Queues a row without copying it.</summary>
     public void Add(ReadOnlyMemory<byte> rowKey, ReadOnlyMemory<byte> record, ulong purgeNumber)
     {
-        _writes.Add(new ReplicaStore(RowKey.KeyOf(rowKey), record) { PurgeNumber = purgeNumber });
+        _writes.Add(new ReplicaStore(RowKey.KeyOf(rowKey), record) { PurgeNumber = purgeNumber, IsCopy = isCopy });
         Bytes += rowKey.Length + record.Length;
     }
 

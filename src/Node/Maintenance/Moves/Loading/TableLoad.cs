@@ -84,6 +84,9 @@ internal sealed class TableLoad(IngestionTarget target, TokenRange range, long r
 
     private bool TryAdd(ReadOnlySpan<byte> rowKey, ReadOnlySpan<byte> record, ulong hash, KeyLifetime lifetime, ulong purgeNumber)
     {
+        // Only the ordinary write path logs a change.
+        if (!merges.IsCopy && target.Changes is { IsActive: true } changes && changes.IsWatched(rowKey[RowKey.TokenBytes..].ToArray()))
+            return false;
         var token = RowKey.TokenOf(rowKey);
         _tokens = new TokenRange(_rows++ == 0 ? token : _tokens.First, token);
         _purgeNumber = Math.Min(_purgeNumber, purgeNumber);
@@ -126,7 +129,7 @@ internal sealed class TableLoad(IngestionTarget target, TokenRange range, long r
         {
             var request = new IngestRequest(ingestion, _tokens, _purgeNumber, _purgesAtStart)
             {
-                Keys = _keys.Batches.SelectMany(KeyChanges.Read).Select(change => change.Key),
+                Keys = merges.IsCopy ? [] : _keys.Batches.SelectMany(KeyChanges.Read).Select(change => change.Key),
             };
             await SendAsync(request, cancellation).ConfigureAwait(false);
             foreach (var row in ingestion.ReadShadowedRows())

@@ -20,7 +20,10 @@ internal sealed class CandidateOperation(Coordinator coordinator, ulong ticket, 
 
     public override void Begin()
     {
-        _index = new IndexRead(Coordinator, this, Coordinator.IndexQuorumsOf(Ring, LevelOf(Ring, request.Prefix)));
+        _index = new IndexRead(Coordinator, this, Coordinator.IndexQuorumsOf(Ring, LevelOf(Ring, request.Prefix)))
+        {
+            ExpiredSince = request.ExpiredSince,
+        };
         _index.Begin(KeyBounds.OfPrefix(request.Prefix).Intersect(new KeyBounds(request.From, default)), request.WantedKeys);
         TryComplete();
     }

@@ -41,6 +41,9 @@ internal sealed class IndexRead
         _groupsWithoutQuorum = quorums.Groups.Length;
     }
 
+    /// <inheritdoc cref="ReplicaKeyScan.ExpiredSince"/>
+    public long? ExpiredSince { get; init; }
+
     public bool IsComplete => _groupsWithoutQuorum == 0;
 
     /// <summary>Set once some partition can no longer reach its quorum.</summary>
@@ -128,7 +131,10 @@ internal sealed class IndexRead
         var expected = share * wantedKeys;
         var keys = 1 + Math.Min(wantedKeys, (int)(expected + (4 * Math.Sqrt(expected)) + 4));
         var bytes = Math.Clamp((int)(share * TotalBytes), MinimumPageBytes, ReplicaKeyScan.MaximumBytes);
-        return new ReplicaKeyScan(range.From, range.Until, Math.Min(keys, ReplicaKeyScan.MaximumKeys), bytes);
+        return new ReplicaKeyScan(range.From, range.Until, Math.Min(keys, ReplicaKeyScan.MaximumKeys), bytes)
+        {
+            ExpiredSince = ExpiredSince,
+        };
     }
 
     private bool IsLost(ReplicaKeys page, int partition)

@@ -1,0 +1,124 @@
+using System.Diagnostics.Metrics;
+using System.Text;
+using AkkaKv.Protocol;
+
+namespace AkkaKv.Node;
+
+/// <summary>Reports the feeds and the lag of their consumers. It reads the checkpoints only on demand. Thread-safe.</summary>
+internal sealed class FeedMonitor(NodeParts node)
+{
+    private const long CacheMilliseconds = 2_000;
+    private const int PageLimit = 20;
+
+    private readonly Lock _gate = new();
+    private Task _read = Task.CompletedTask;
+    private long _nextReadAt = long.MinValue;
+    private volatile IReadOnlyList<(string Consumer, ConsumerCheckpoint Checkpoint)> _checkpoints = [];
+
+    /// <summary>The feeds, with the checkpoints that were last read.</summary>
+    public IReadOnlyList<FeedInfo> Describe(Ring ring)
+    {
+        if (ring.Document.Feeds.IsEmpty) return [];
+        var now = node.Context.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        var sizes = node.Disk.Changes.FeedSizes.ToDictionary(size => size.Feed);
+        var consumers = _checkpoints.GroupBy(entry => entry.Consumer, entry => entry.Checkpoint)
+            .Select(consumer => Describe(consumer.Key, [.. consumer], ring, now))
+            .ToLookup(consumer => ring.Document.Feeds
+                .Where(feed => feed.Covers(Encoding.UTF8.GetBytes(consumer.Prefix))).MaxBy(feed => feed.Retention)?.Id);
+        return
+        [
+            .. ring.Document.Feeds.Select(feed => Describe(feed, sizes.GetValueOrDefault(feed.Id), now) with
+            {
+                Consumers = [.. consumers[feed.Id]],
+            }),
+        ];
+    }
+
+    /// <summary>Reads the checkpoints, unless there is no feed or they were read recently.</summary>
+    public Task RefreshAsync()
+    {
+        lock (_gate)
+        {
+            var now = Monotonic.Milliseconds(node.Context.Time);
+            if (!_read.IsCompleted || now < _nextReadAt || node.Context.Ring is not { Document.Feeds.IsEmpty: false }) return _read;
+            _nextReadAt = now + CacheMilliseconds;
+            return _read = Task.Run(ReadAsync);
+        }
+    }
+
+    public void Show(Meter meter)
+    {
+        meter.CreateObservableGauge(
+            "akkakv.feed.size", () => Current().Select(feed => Measure(feed.Bytes, feed)), "By", "Size of a feed's log on this node");
+        meter.CreateObservableGauge(
+            "akkakv.feed.covered", () => Current().Select(feed => Measure(feed.CoveredSeconds, feed)),
+            "s", "How long a change stays in a feed's log on this node");
+        meter.CreateObservableGauge("akkakv.feed.consumer_lag", Lags, "s", "Age of a consumer's oldest checkpoint");
+    }
+
+    private static Measurement<double> Measure(double value, FeedInfo feed) =>
+        new(value, new KeyValuePair<string, object?>("feed", feed.Prefix));
+
+    private static FeedInfo Describe(Feed feed, FeedSize size, long now)
+    {
+        var isFull = size.Bytes >= feed.LimitBytes * 0.9;
+        var age = (now - size.OldestTime) / 1000.0 ?? 0;
+        return new FeedInfo
+        {
+            Prefix = Encoding.UTF8.GetString(feed.Prefix.AsSpan()),
+            RetentionSeconds = feed.Retention.TotalSeconds,
+            LimitBytes = feed.LimitBytes,
+            Bytes = size.Bytes,
+            CoveredSeconds = isFull ? Math.Clamp(Math.Round(age), 0, feed.Retention.TotalSeconds) : feed.Retention.TotalSeconds,
+        };
+    }
+
+    private static ConsumerInfo Describe(string name, List<ConsumerCheckpoint> checkpoints, Ring ring, long now)
+    {
+        var (prefix, ranges) = (checkpoints[0].Prefix, checkpoints[0].Ranges);
+        var filter = new KeyFilter(Encoding.UTF8.GetBytes(prefix), IsPrefix: true);
+        var tokens = checkpoints.Select(checkpoint => ResumeToken.Parse(checkpoint.Token, ring.Document.ClusterId, filter))
+            .OfType<PrefixToken>().ToList();
+        return new ConsumerInfo
+        {
+            Name = name,
+            Prefix = prefix,
+            LagSeconds = tokens.Count > 0 ? Math.Max(0, (now / 1_000) - tokens.Min(token => token.Time)) : null,
+            ListingRanges = Math.Max(0, ranges - tokens.Count(token => token.ListFrom is null)),
+        };
+    }
+
+    private IReadOnlyList<FeedInfo> Current() => node.Context.Ring is { } ring ? Describe(ring) : [];
+
+    private IEnumerable<Measurement<double>> Lags()
+    {
+        // A scrape does not wait for other nodes. It reads the cached checkpoints and starts the next read.
+        _ = RefreshAsync();
+        return
+            from feed in Current()
+            from consumer in feed.Consumers
+            where consumer.LagSeconds is not null
+            select new Measurement<double>(consumer.LagSeconds!.Value, new("feed", feed.Prefix), new("consumer", consumer.Name));
+    }
+
+    /// <summary>After a failure, the earlier checkpoints stay, so their lag grows.</summary>
+    private async Task ReadAsync()
+    {
+        var request = new ListKeys(ConsumerKeys.Prefix) { IsFromNode = true };
+        List<(string, ConsumerCheckpoint)> checkpoints = [];
+        for (var pages = 0; pages < PageLimit && (pages == 0 || !request.From.IsEmpty); pages++)
+        {
+            var reply = await node.Traffic.Router.AskAsync(request, node.Context.Settings.RequestTimeout).ConfigureAwait(false);
+            if (reply is not KeyPage page) return;
+            foreach (var (key, row) in page.Rows)
+            {
+                if (ConsumerKeys.ConsumerOf(Encoding.UTF8.GetString(key.Span)) is not { } consumer) continue;
+                if (ConsumerCheckpoint.Decode(row.Versions[0].Value) is { } checkpoint) checkpoints.Add((consumer, checkpoint));
+            }
+
+            request = request with { From = page.Next };
+        }
+
+        _checkpoints = checkpoints;
+    }
+}
