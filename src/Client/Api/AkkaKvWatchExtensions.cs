@@ -42,6 +42,22 @@ public static class AkkaKvWatchExtensions
         }
     }
 
+    /// <summary>Decodes the events of a batch, such as one that an actor receives in a <see cref="WatchUpdate"/>.</summary>
+    /// <typeparam name="T">The type of the values.</typeparam>
+    /// <param name="batch">The batch.</param>
+    /// <param name="serializer">Decodes the values; null for the default.</param>
+    /// <returns>The changes. Only the last has a <see cref="AkkaKvChange{T}.ResumeToken"/>.</returns>
+    public static IReadOnlyList<AkkaKvChange<T>> ChangesOf<T>(this WatchBatch batch, AkkaKvSerializer? serializer = null)
+    {
+        ArgumentNullException.ThrowIfNull(batch);
+        return [.. Decode<T>(batch, previousToken: "", serializer ?? AkkaKvSerializer.Default)];
+    }
+
+    /// <summary>A token covers its whole batch, so it would skip the rest of the batch for any but the last event.</summary>
+    private static IEnumerable<AkkaKvChange<T>> Decode<T>(WatchBatch batch, string previousToken, AkkaKvSerializer serializer) =>
+        batch.Events.Select((item, index) =>
+            new AkkaKvChange<T>(item, index == batch.Events.Length - 1 ? batch.ResumeToken : previousToken, serializer));
+
     private static async IAsyncEnumerable<AkkaKvEntry<T>> ReadEntriesAsync<T>(
         IAkkaKvClient client, WatchKeys request, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -68,13 +84,7 @@ public static class AkkaKvWatchExtensions
         var previousToken = request.ResumeToken;
         await foreach (var batch in client.WatchAsync(request, cancellationToken).ConfigureAwait(false))
         {
-            for (var index = 0; index < batch.Events.Length; index++)
-            {
-                // A token covers its whole batch, so it would skip the rest of the batch for any but the last event.
-                var token = index == batch.Events.Length - 1 ? batch.ResumeToken : previousToken;
-                yield return new AkkaKvChange<T>(batch.Events[index], token, client.Options.Serializer);
-            }
-
+            foreach (var change in Decode<T>(batch, previousToken, client.Options.Serializer)) yield return change;
             previousToken = batch.ResumeToken;
         }
     }

@@ -2,6 +2,7 @@ using AkkaKv;
 using AkkaKv.Protocol;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
@@ -57,6 +58,35 @@ public static class AkkaKvServiceCollectionExtensions
             provider.GetService<TimeProvider>()));
     }
 
+    /// <summary>Runs an <see cref="AkkaKvFeedProcessor{T}"/> with the registered <see cref="IAkkaKvClient"/> while the host runs.</summary>
+    /// <typeparam name="T">The type of the values.</typeparam>
+    /// <param name="services">The services.</param>
+    /// <param name="name">The consumer's name. All processes that use it share the work.</param>
+    /// <param name="prefix">The keys to process.</param>
+    /// <param name="handler">Applies a batch. Each call gets the services of a new scope.</param>
+    /// <param name="options">Null for the defaults.</param>
+    public static IServiceCollection AddAkkaKvFeedProcessor<T>(
+        this IServiceCollection services, string name, string prefix,
+        Func<IServiceProvider, AkkaKvFeedBatch<T>, CancellationToken, Task> handler, AkkaKvFeedOptions? options = null)
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        ArgumentNullException.ThrowIfNull(handler);
+        FeedConsumer.Validate(name, prefix, options ?? new AkkaKvFeedOptions());
+        return services.AddSingleton<IHostedService>(provider =>
+        {
+            var client = provider.GetService<IAkkaKvClient>()
+                ?? throw new InvalidOperationException("A feed processor needs a client. Call services.AddAkkaKvClient() too.");
+            return new ProcessorService(new AkkaKvFeedProcessor<T>(client, name, prefix, HandleAsync, options).RunAsync);
+
+            async Task HandleAsync(AkkaKvFeedBatch<T> batch, CancellationToken cancellationToken)
+            {
+                var scope = provider.CreateAsyncScope();
+                await using var disposal = scope.ConfigureAwait(false);
+                await handler(scope.ServiceProvider, batch, cancellationToken).ConfigureAwait(false);
+            }
+        });
+    }
+
     /// <summary>Adds a health check, unless the client's options disable it. The options are read lazily.</summary>
     private static IServiceCollection AddCheck(this IServiceCollection services, string name, Func<IServiceProvider, IAkkaKvClient> client)
     {
@@ -69,5 +99,10 @@ public static class AkkaKvServiceCollectionExtensions
                 new HealthCheckRegistration(name, _ => new ClusterHealthCheck(kv), HealthStatus.Degraded, tags: null));
         });
         return services;
+    }
+
+    private sealed class ProcessorService(Func<CancellationToken, Task> run) : BackgroundService
+    {
+        protected override Task ExecuteAsync(CancellationToken stoppingToken) => run(stoppingToken);
     }
 }

@@ -1,0 +1,13 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+// First run: akkakv cluster feed product/ 24h && akkakv cluster commit
+// Start it several times, and the processes share the work.
+var builder = Host.CreateApplicationBuilder(args);
+builder.Configuration["ConnectionStrings:akkakv"] ??= "http://127.0.0.1:8081";
+var copy = new ProductCopy(builder.Configuration["Database"] ?? "products.db");
+
+builder.Services.AddAkkaKvClient();
+builder.Services.AddAkkaKvFeedProcessor<byte[]>("sqlite-copy", "product/", (_, batch, stop) => copy.ApplyAsync(batch, stop));
+
+await builder.Build().RunAsync();

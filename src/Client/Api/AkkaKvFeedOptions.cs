@@ -1,0 +1,17 @@
+namespace AkkaKv;
+
+/// <summary>Configures an <see cref="AkkaKvFeedProcessor{T}"/>. Immutable.</summary>
+public sealed class AkkaKvFeedOptions
+{
+    /// <summary>True if a new consumer skips the existing keys. It has no effect once the consumer has started.</summary>
+    public bool StartsFromNow { get; init; }
+
+    /// <summary>
+    /// The number of token ranges, from 1 to 256, and so the number of batches that can be handled at once. A consumer cannot change it
+    /// later.
+    /// </summary>
+    public int Ranges { get; init; } = 8;
+
+    /// <summary>How long the ranges of a worker that has died wait for another one. From 1 second to 1 hour.</summary>
+    public TimeSpan LeaseDuration { get; init; } = TimeSpan.FromSeconds(15);
+}

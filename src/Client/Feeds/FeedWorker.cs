@@ -1,0 +1,94 @@
+namespace AkkaKv.Protocol;
+
+/// <summary>Acquires and releases the ranges of a consumer, so that this worker processes its share of them. It runs once.</summary>
+/// <param name="consumer">The consumer.</param>
+/// <param name="process">Processes a range until it is canceled.</param>
+internal sealed class FeedWorker(FeedConsumer consumer, Func<KeyPart, AkkaKvLease, CancellationToken, Task> process)
+{
+    private const int RoundsPerLease = 5;
+
+    private readonly WorkerRoster _roster = new(consumer);
+    private readonly Dictionary<int, (Task Run, CancellationTokenSource Stop)> _ranges = [];
+
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            while (true)
+            {
+                await BalanceAsync(cancellationToken).ConfigureAwait(false);
+                await Task.Delay(consumer.Options.LeaseDuration / RoundsPerLease, consumer.Time, cancellationToken).ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            await Task.WhenAll(_ranges.Keys.ToList().Select(ReleaseAsync)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await _roster.LeaveAsync(CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task BalanceAsync(CancellationToken cancellationToken)
+    {
+        foreach (var ended in _ranges.Where(range => range.Value.Run.IsCompleted).ToList())
+            await ReleaseAsync(ended.Key).ConfigureAwait(false);
+
+        // Without the roster, a worker takes every range that is free, so that none waits.
+        var share = consumer.Options.Ranges;
+        await UnlessOutageAsync(async () => share = await _roster.BeatAsync(cancellationToken).ConfigureAwait(false)).ConfigureAwait(false);
+        await Task.WhenAll(_ranges.Keys.Skip(share).ToList().Select(ReleaseAsync)).ConfigureAwait(false);
+
+        // The ranges are tried together, so that a lock without a majority does not delay the others.
+        var free = new Queue<int>(Enumerable.Range(0, consumer.Options.Ranges).Except(_ranges.Keys));
+        while (_ranges.Count < share && free.Count > 0)
+        {
+            var wanted = Enumerable.Range(0, Math.Min(share - _ranges.Count, free.Count)).Select(_ => free.Dequeue()).ToList();
+            await Task.WhenAll(wanted.Select(range => UnlessOutageAsync(() => TryAcquireAsync(range, cancellationToken))))
+                .ConfigureAwait(false);
+        }
+    }
+
+    private async Task TryAcquireAsync(int range, CancellationToken cancellationToken)
+    {
+        var key = ConsumerKeys.LockOf(consumer.Name, range);
+        var lease = await consumer.Client.TryAcquireAsync(key, consumer.Options.LeaseDuration, cancellationToken: cancellationToken)
+            .ConfigureAwait(false);
+        if (lease is null) return;
+        consumer.Logger.RangeAcquired(consumer.Name, range);
+        var stop = CancellationTokenSource.CreateLinkedTokenSource(lease.Lost);
+        lock (_ranges) _ranges.Add(range, (Task.Run(() => ProcessAsync(range, lease, stop.Token), CancellationToken.None), stop));
+    }
+
+    private async Task ProcessAsync(int range, AkkaKvLease lease, CancellationToken stop)
+    {
+        await using var held = lease.ConfigureAwait(false);
+        try
+        {
+            await UnlessOutageAsync(() => process(new KeyPart(range, consumer.Options.Ranges), lease, stop)).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        {
+            if (lease.Lost.IsCancellationRequested) consumer.Logger.RangeLost(consumer.Name, range);
+        }
+    }
+
+    /// <summary>Stops a range, and throws the error with which it has ended, if any.</summary>
+    private async Task ReleaseAsync(int range)
+    {
+        _ranges.Remove(range, out var held);
+        using var stop = held.Stop;
+        await stop.CancelAsync().ConfigureAwait(false);
+        await held.Run.ConfigureAwait(false);
+    }
+
+    private async Task UnlessOutageAsync(Func<Task> action)
+    {
+        try
+        {
+            await action().ConfigureAwait(false);
+        }
+        catch (Exception e) when (FeedConsumer.IsOutage(e))
+        {
+            consumer.Logger.ConsumerWaits(consumer.Name, e.Message);
+        }
+    }
+}
