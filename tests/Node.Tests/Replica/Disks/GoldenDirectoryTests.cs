@@ -11,6 +11,7 @@ using Akka.Streams;
 using Akka.Streams.Dsl;
 using AkkaKv.Hosting;
 using AkkaKv.Protocol;
+using AkkaKv.Storage;
 
 namespace AkkaKv.Node.Tests;
 
@@ -47,6 +48,7 @@ public sealed class GoldenDirectoryTests
     [InlineData("9e0339f2")]
     [InlineData("4492c05b")]
     [InlineData("33b778c4")]
+    [InlineData("3e71c1e7")]
     public async Task Node_should_serve_everything_in_the_directory(string commit)
     {
         using var directory = new TempDirectory();
@@ -166,6 +168,10 @@ public sealed class GoldenDirectoryTests
                 for (var key = 0; key < 20; key++) Assert.Equal($"value-{key}", await kv.GetAsync<string>($"logged/{key}"));
                 await CheckMergeableValuesAsync(node);
                 break;
+            case "3e71c1e7":
+                Assert.Equal(TimeSpan.FromDays(365), Assert.Single(node.Running.Parts.Context.Ring!.Document.Feeds).Retention);
+                await CheckChangeLogAsync(commit, node);
+                break;
             case "65b98f7":
                 // A restore of the prefix user/1 has succeeded since this one was interrupted.
                 var restore = (await node.Http.GetAsync("/cluster/restore")).Json;
@@ -213,6 +219,23 @@ public sealed class GoldenDirectoryTests
 
         var retry = ("X-AkkaKv-Write-Id", $"{200:x32}-1;retry");
         Assert.Equal("200", (await node.Http.PostAsync("/kv:update?key=busy", """{"counter":{"add":1}}""", retry)).Text);
+    }
+
+    /// <summary>It reads a second copy, because the node removes the changes once they are older than the retention.</summary>
+    private static async Task CheckChangeLogAsync(string commit, TestNode node)
+    {
+        const string Token = "AwXt_sTLgXpBAgHpi6SsrjScnvPZBgAAAQAEBQAAAAAAAADI1gt1";
+        using var copy = new TempDirectory();
+        Extract(commit, copy.Path);
+        await using var store = LsmStore.Open(copy["store-0"], new StorageOptions(), LocalFileSystem.Instance, TimeProvider.System);
+        var (log, self, ring) = (new ChangeStore([store]), node.Running.Parts.Context.Self, node.Running.Parts.Context.Ring!.Document);
+        var prefix = new KeyFilter("fed/"u8.ToArray(), IsPrefix: true);
+        var position = Assert.Single(Assert.IsType<PrefixToken>(ResumeToken.Parse(Token, ring.ClusterId, prefix)).Positions).Position;
+
+        var page = log.Read(new ChangeRead(prefix.Key, self, position, long.MaxValue, Limit: 10), ring.Feeds[0].Id);
+
+        Assert.Equal(["fed/flushed", "fed/logged"], page.Changes.Select(change => Encoding.UTF8.GetString(change.Key.Span)));
+        Assert.InRange(log.CoverageOf(self).Single(coverage => coverage.Journal == ring.Feeds[0].Id).CompleteAfter, 1, position);
     }
 
     private static void CheckNodeLimitsAndBackupMarks(TestNode node)
