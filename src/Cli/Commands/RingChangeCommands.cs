@@ -94,9 +94,9 @@ internal static class RingChangeCommands
 
     private static Command Feed(Terminal terminal)
     {
-        var command = new Command("feed", "Stage a feed: the nodes log the changes to a key prefix, so that its watches can resume later.");
+        var command = new Command("feed", "Stage a feed of the changes to a prefix. The nodes log them, so that watches can resume later.");
         var prefix = new Argument<string>("prefix") { Description = "A key prefix, such as product/; '' for all keys" };
-        var retention = new Argument<string>("retention") { Description = "How long to keep changes, such as 24h; none drops the feed" };
+        var retention = new Argument<string>("time") { Description = "How long to keep changes, such as 24h; none drops the feed" };
         var size = new Option<string?>("--max-size") { Description = "The size limit on each node; 4GiB by default", HelpName = "SIZE" };
         command.Add(prefix);
         command.Add(retention);

@@ -280,6 +280,14 @@ internal sealed class Ring
     /// <summary>The state of a replica; null if the replica was never a member.</summary>
     public RingMemberState? StateOf(ReplicaId replica) => _members.TryGetValue(replica, out var member) ? member.State : null;
 
+    /// <summary>True if a member is leaving, and serves no reads anymore. The next ring can remove it.</summary>
+    public bool IsAboutToLeave(ReplicaId member)
+    {
+        if (MemberOf(member) is not { State: RingMemberState.Leaving } leaving) return false;
+        var index = Document.Members.IndexOf(leaving);
+        return !Document.Partitions.Any(partition => partition.Readers.Contains(index));
+    }
+
     /// <summary>True if a member is leaving, and no partition needs it as an owner anymore.</summary>
     public bool IsDeparting(ReplicaId member) => StateOf(member) == RingMemberState.Leaving
         && !Enumerable.Range(0, Document.Partitions.Length).Any(partition => WriteOwnerIdsOf(partition).Contains(member));

@@ -5,8 +5,8 @@ namespace AkkaKv.Node;
 
 /// <summary>Copies the change log of a leaving member to one that stays, so that tokens from before the departure remain valid.</summary>
 /// <remarks>
-/// It begins once the member owns nothing. Any record that the member commits later reaches an owner as a write, and is logged there. The
-/// coverage is the last part of a log, so an incomplete copy is never read.
+/// It begins once all of the member's partitions have been copied. Any record that the member commits later reaches an owner as a write,
+/// and is logged there. The coverage is the last part of a log, so an incomplete copy is never read.
 /// </remarks>
 internal sealed class LogHandover(WatchEnvironment environment, WatchScheduler scheduler)
 {
@@ -25,7 +25,7 @@ internal sealed class LogHandover(WatchEnvironment environment, WatchScheduler s
     public void UseRing(Ring ring)
     {
         _ring = ring;
-        if (!ring.IsDeparting(environment.Self)) (IsDone, _attempts) = (false, 0);
+        if (!ring.IsAboutToLeave(environment.Self)) (IsDone, _attempts) = (false, 0);
         else if (!IsDone && !_isRunning) Begin();
     }
 

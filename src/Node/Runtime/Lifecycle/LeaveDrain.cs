@@ -24,14 +24,8 @@ internal sealed class LeaveDrain(NodeContext node)
     /// <summary>Call before the ring is published.</summary>
     public void Use(Ring ring)
     {
-        if (node.Settings.DrainTime == TimeSpan.Zero || ring.MemberOf(node.Self) is not { } self) return;
-        if (!IsAboutToLeave(ring.Document, self)) Volatile.Write(ref _startedAt, NotDraining);
+        if (node.Settings.DrainTime == TimeSpan.Zero || ring.MemberOf(node.Self) is null) return;
+        if (!ring.IsAboutToLeave(node.Self)) Volatile.Write(ref _startedAt, NotDraining);
         else if (!HasBegun) Volatile.Write(ref _startedAt, node.Time.GetTimestamp());
-    }
-
-    private static bool IsAboutToLeave(RingDocument ring, RingMember member)
-    {
-        var index = ring.Members.IndexOf(member);
-        return member.State == RingMemberState.Leaving && !ring.Partitions.Any(partition => partition.Readers.Contains(index));
     }
 }
