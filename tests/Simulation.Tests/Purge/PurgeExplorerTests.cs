@@ -39,6 +39,7 @@ public sealed class PurgeExplorerTests(ITestOutputHelper output)
     [InlineData(nameof(PurgeBug.FallbackNotMarked), 1)]
     [InlineData(nameof(PurgeBug.FormerOwnerNotMarked), 1_550)]
     [InlineData(nameof(PurgeBug.AbsentMemberSurveyed), 2_750)]
+    [InlineData(nameof(PurgeBug.HashNotChecked), 15_000)]
     public void Planted_bug_should_be_found_with_stray_copies(string name, int firstSeed)
     {
         var bug = Enum.Parse<PurgeBug>(name);
@@ -55,10 +56,10 @@ public sealed class PurgeExplorerTests(ITestOutputHelper output)
         Seeds.Find(output, name, (firstSeed, 20_000), seed => PurgeWorld.Explore(seed, bug, withReplacements: true));
     }
 
-    /// <summary>Two of the bugs take thousands of histories to find, so they are included only when more seeds are requested.</summary>
+    /// <summary>One of the bugs takes thousands of histories to find, so it is included only when more seeds are requested.</summary>
     public static TheoryData<string> Bugs => Seeded.Number("AKKAKV_SEEDS") is null
         ? ["NumberNotRaised", "EpochNotRaised", "MemberNotAsked"]
-        : ["NumberNotRaised", "EpochNotRaised", "MemberNotAsked", "HashNotChecked", "NotSettled"];
+        : ["NumberNotRaised", "EpochNotRaised", "MemberNotAsked", "NotSettled"];
 
     [Theory]
     [MemberData(nameof(Bugs))]
