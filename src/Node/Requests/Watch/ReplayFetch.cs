@@ -30,7 +30,7 @@ internal sealed class ReplayFetch(WatchContext context, WatchTopic topic, Replay
         _page = new ReplayPage(since, _ring);
         // Each member has its share of the changes. The limit allows for twice that.
         var share = 2.0 * _ring.OwnerLists.Max(list => list.Owners.Length) / context.Feeds.All.Length;
-        _limit = Math.Max(MinimumChanges, (int)(Math.Min(share, 1.5) * Environment.PageKeys));
+        _limit = Math.Max(Math.Min(MinimumChanges, Environment.PageKeys), (int)(Math.Min(share, 1.5) * Environment.PageKeys));
         foreach (var (index, position) in since.Positions.Where(entry => entry.Member < _ring.Document.Members.Length))
         {
             var member = _ring.Document.Members[index];
