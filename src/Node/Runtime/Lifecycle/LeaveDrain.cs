@@ -1,5 +1,3 @@
-using AkkaKv.Protocol;
-
 namespace AkkaKv.Node;
 
 /// <summary>Keeps a leaving node in the ring until load balancers have had the drain time to move their clients. Thread-safe.</summary>
