@@ -9,7 +9,7 @@ namespace AkkaKv.Cli;
 /// </remarks>
 /// <param name="api">The cluster.</param>
 /// <param name="worker">This worker.</param>
-/// <param name="patience">How long to wait for a worker that shows no sign of life.</param>
+/// <param name="patience">How long to wait for a worker that sends no heartbeat.</param>
 /// <param name="time">The clock.</param>
 internal sealed class WorkerSession(RestoreApi api, Worker worker, TimeSpan patience, TimeProvider time) : IRestoreSession, IDisposable
 {
@@ -21,7 +21,7 @@ internal sealed class WorkerSession(RestoreApi api, Worker worker, TimeSpan pati
     private RestoreWorkerInfo _progress = new();
     private long _id;
 
-    /// <summary>Joins the restore, and runs this worker's part. Does both again if another worker has begun the restore anew.</summary>
+    /// <summary>Joins the restore, and runs this worker's part. Does both again if another worker has restarted the restore.</summary>
     /// <param name="runAsync">Restores the share. It receives the cluster's response to the join.</param>
     /// <param name="cancellation">Cancels the restore.</param>
     public async Task<RestoreReport> RunAsync(Func<RestoreResponse, Task<RestoreReport>> runAsync, CancellationToken cancellation)
