@@ -199,6 +199,9 @@ public sealed record RingDocument
     /// <summary>The prefixes whose changes are logged; the prefixes are distinct.</summary>
     internal ImmutableArray<Feed> Feeds { get; init; } = [];
 
+    /// <summary>The indexed fields.</summary>
+    internal ImmutableArray<FieldIndex> Indexes { get; init; } = [];
+
     /// <summary>A rule change that waits for transactions; null for none.</summary>
     internal DeferredRules? DeferredRules { get; init; }
 

@@ -35,6 +35,7 @@ public static class RingCodec
         }));
         wire.ConflictRules.AddRange(ring.ConflictRules.Select(ToWire));
         wire.Feeds.AddRange(ring.Feeds.Select(ToWire));
+        wire.Indexes.AddRange(ring.Indexes.Select(ToWire));
         if (ring.DeferredRules is { } deferred)
             wire.DeferredRules = new() { Rules = { deferred.Rules.Select(ToWire) }, KnownInEpoch = (ulong)deferred.KnownInEpoch };
         foreach (var partition in ring.Partitions)
@@ -71,6 +72,7 @@ public static class RingCodec
                 DataCenters = [.. wire.DataCenters.Select(wished => new DataCenterReplicas(wished.Name, (int)wished.Replicas))],
                 ConflictRules = [.. wire.ConflictRules.Select(FromWire)],
                 Feeds = [.. wire.Feeds.Select(FromWire)],
+                Indexes = [.. wire.Indexes.Select(FromWire)],
                 DeferredRules = wire.DeferredRules is { } next ? new([.. next.Rules.Select(FromWire)], (long)next.KnownInEpoch) : null,
                 Generation = (int)wire.Generation,
                 RevisionFloor = (long)wire.RevisionFloor,
@@ -95,6 +97,18 @@ public static class RingCodec
         new() { Prefix = ByteString.CopyFrom(rule.Prefix.AsSpan()), Policy = (uint)rule.Policy };
 
     private static ConflictRule FromWire(Wire.ConflictRule wire) => new([.. wire.Prefix.Span], (ConflictPolicy)wire.Policy);
+
+    private static Wire.FieldIndex ToWire(FieldIndex index) => new()
+    {
+        Id = index.Id,
+        Name = index.Name,
+        Prefix = ByteString.CopyFrom(index.Prefix.AsSpan()),
+        Path = index.Path.ToString(),
+    };
+
+    private static FieldIndex FromWire(Wire.FieldIndex wire) => FieldPath.TryParse(wire.Path, out var path, out var error)
+        ? new FieldIndex(wire.Id, wire.Name, [.. wire.Prefix.Span], path)
+        : throw new InvalidDataException(error);
 
     private static Wire.Feed ToWire(Feed feed) => new()
     {

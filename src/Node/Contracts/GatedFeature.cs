@@ -66,6 +66,8 @@ internal sealed record GatedFeature(string Name, NodeFeature Level, string Descr
 
     public static GatedFeature Feeds { get; } = Add("feeds", NodeFeature.Version050, "Declaring a feed of the changes to a prefix");
 
+    public static GatedFeature Indexes { get; } = Add("indexes", NodeFeature.Version050, "Declaring an index of a field");
+
     public static IReadOnlyList<GatedFeature> All => Registered;
 
     /// <summary>The error message for a request that needs this feature too early.</summary>

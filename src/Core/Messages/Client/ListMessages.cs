@@ -53,20 +53,33 @@ public sealed record ListKeys : IClientRequest
     internal bool ReturnsHeads { get; init; }
 }
 
-/// <summary>A page of keys in ascending byte order.</summary>
+/// <summary>A page of a <see cref="ListKeys"/> or <see cref="QueryIndex"/> request.</summary>
 /// <param name="Rows">The keys. Pages are also limited by size and time, so a short or empty page is not necessarily the last.</param>
-/// <param name="Next">The <see cref="ListKeys.From"/> of the next page; empty if this is the last page.</param>
-public sealed record KeyPage(ImmutableArray<ScanRow> Rows, ReadOnlyMemory<byte> Next) : ClientReply;
+/// <param name="Next">
+/// The <see cref="ListKeys.From"/> or <see cref="QueryIndex.Cursor"/> of the next page; empty if this is the last page.
+/// </param>
+public sealed record KeyPage(ImmutableArray<ScanRow> Rows, ReadOnlyMemory<byte> Next) : ClientReply
+{
+    /// <summary>
+    /// True if some partition lacked its quorum, so that rows may be missing or outdated. Only a query with
+    /// <see cref="QueryIndex.AllowsIncomplete"/> returns such a page.
+    /// </summary>
+    public bool IsIncomplete { get; init; }
+}
 
 /// <summary>
-/// Too few nodes have a complete key index to list keys in order, because they run an older release or are still building it. A
-/// <see cref="Scan"/> works regardless. Clients do not retry this failure, because it can last for hours.
+/// Too few nodes have the complete index that a listing in key order or a query needs, because they run an older release or are still
+/// building it. A <see cref="Scan"/> works regardless. Clients do not retry this failure, because it can last for hours.
 /// </summary>
 /// <param name="Reason">The cause, as a clause.</param>
 public sealed record IndexNotReady(string Reason) : RequestFailure
 {
+    /// <summary>The index of a <see cref="QueryIndex"/> request; null for the key index.</summary>
+    public string? Index { get; init; }
+
     /// <inheritdoc/>
-    public override string Message =>
-        $"Keys cannot be listed in order yet: {Reason}. "
-        + "Try again when all nodes are upgraded and have built their key indexes, or use an unordered listing.";
+    public override string Message => Index is not null
+        ? $"The index '{Index}' is not ready: {Reason}. Try again later; 'akkakv status' shows the progress."
+        : $"Keys cannot be listed in order yet: {Reason}. "
+            + "Try again when all nodes are upgraded and have built their key indexes, or use an unordered listing.";
 }

@@ -1,0 +1,72 @@
+using System.Text;
+
+namespace AkkaKv.Protocol;
+
+/// <summary>
+/// Finds values by an indexed field, one page at a time, in the order of the field's value and then of the key. The response is a
+/// <see cref="KeyPage"/> or a <see cref="RequestFailure"/>.
+/// </summary>
+/// <remarks>
+/// Set <see cref="EqualTo"/>, or <see cref="From"/> and <see cref="Until"/>. A range has only values of the type of its bounds. Without a
+/// condition, the query returns the whole index. A key matches if any sibling or array element does, and appears once for each distinct
+/// value of the field that matches. Like a listing, a query is not a snapshot.
+/// </remarks>
+/// <param name="Index">The name of the index.</param>
+public sealed record QueryIndex(string Index) : IClientRequest
+{
+    /// <summary>The value that the field must have; null for a range.</summary>
+    public IndexValue? EqualTo { get; init; }
+
+    /// <summary>The inclusive lower bound of the field; null for none.</summary>
+    public IndexValue? From { get; init; }
+
+    /// <summary>The exclusive upper bound of the field; null for none.</summary>
+    public IndexValue? Until { get; init; }
+
+    /// <summary>The <see cref="KeyPage.Next"/> of the previous page; empty for the first page.</summary>
+    public ReadOnlyMemory<byte> Cursor { get; init; }
+
+    /// <summary>The maximum number of rows in the page, from 1 to 1,000.</summary>
+    public int Limit { get; init; } = ListKeys.MaximumLimit;
+
+    /// <summary>True to return rows without their values.</summary>
+    public bool OmitsValues { get; init; }
+
+    /// <summary>
+    /// True to return what the reachable replicas have if some partition lacks its quorum. See <see cref="KeyPage.IsIncomplete"/>.
+    /// </summary>
+    public bool AllowsIncomplete { get; init; }
+
+    /// <summary>R: the number of owners of each key that must respond. Fallback nodes do not count.</summary>
+    public Consistency R { get; init; }
+
+    /// <summary>How long the node waits before it returns <see cref="RequestTimeout"/>; null for the node's default.</summary>
+    public TimeSpan? Timeout { get; init; }
+
+    /// <summary>Null unless the request belongs to a sampled trace.</summary>
+    internal TraceParent? Trace { get; init; }
+
+    /// <summary>The failure for an index that the cluster does not have.</summary>
+    internal BadRequest UnknownIndex => new(
+        $"There is no index named '{Index}'. 'akkakv status' lists the indexes, and 'akkakv cluster index NAME PREFIX PATH' adds one.");
+
+    /// <summary>Returns null if the request is valid.</summary>
+    internal BadRequest? Validate() => this switch
+    {
+        _ when !FieldIndex.IsValidName(Index ?? "") => new("An index name has 1 to 64 letters, digits, dots, hyphens and underscores."),
+        { Limit: < 1 or > ListKeys.MaximumLimit } => new("The page limit must be from 1 to 1,000."),
+        { Cursor.Length: > IndexEntry.MaximumBytes + 1 } => new("The cursor is invalid. Pass the cursor of the previous page unchanged."),
+        { EqualTo: not null } and ({ From: not null } or { Until: not null }) => new("A query takes a value or a range, but not both."),
+        { From: { } from, Until: { } until } when from.Kind != until.Kind =>
+            new("The bounds of a range must both be strings, numbers or Booleans. Quotes make a value a string."),
+        _ => Validate(EqualTo) ?? Validate(From) ?? Validate(Until),
+    };
+
+    private static BadRequest? Validate(IndexValue? value) => value switch
+    {
+        null => null,
+        _ when Encoding.UTF8.GetByteCount(value.Json) > IndexValue.MaximumBytes => new("A value in a query is limited to 64 KiB."),
+        _ when !IndexTerm.IsExact(value.Term) => new("The exponent of the number is too large. To find a string, put it in quotes."),
+        _ => null,
+    };
+}
