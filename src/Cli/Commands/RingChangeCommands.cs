@@ -32,6 +32,7 @@ internal static class RingChangeCommands
                 + "keep-concurrent (a put without a context replaces nothing), or none to remove the rule")),
         Simple(terminal, "rules", "List the consistency rules.", HttpMethod.Get, "/cluster/rules"),
         Feed(terminal),
+        Index(terminal),
         Simple(terminal, "plan", "Show the staged changes and their effect.", HttpMethod.Get, "/cluster/plan"),
         Simple(terminal, "clear", "Discard the staged changes.", HttpMethod.Post, "/cluster/plan:clear"),
         CommitCommand.Create(terminal),
@@ -103,6 +104,19 @@ internal static class RingChangeCommands
         command.Add(size);
         return WithRequest(terminal, command, parsed => (HttpMethod.Post, "/cluster/plan:feed?"
             + FeedText.QueryOf(parsed.GetRequiredValue(prefix), parsed.GetRequiredValue(retention), parsed.GetValue(size))));
+    }
+
+    private static Command Index(Terminal terminal)
+    {
+        var command = new Command("index", "Stage an index of a field of JSON values. The nodes build it in the background.");
+        var name = new Argument<string>("name") { Description = "The name that queries use, such as by-customer" };
+        var prefix = new Argument<string>("prefix") { Description = "A key prefix, such as order/; '' for all keys; none alone drops it" };
+        var path = new Argument<string?>("path") { Description = "The field, such as '$.customer.id'", Arity = ArgumentArity.ZeroOrOne };
+        command.Add(name);
+        command.Add(prefix);
+        command.Add(path);
+        return WithRequest(terminal, command, parsed => (HttpMethod.Post, "/cluster/plan:index?"
+            + IndexText.QueryOf(parsed.GetRequiredValue(name), parsed.GetRequiredValue(prefix), parsed.GetValue(path))));
     }
 
     private static Command Replicas(Terminal terminal)

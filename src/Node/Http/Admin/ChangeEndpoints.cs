@@ -50,6 +50,12 @@ internal static class ChangeEndpoints
                 Required("retention", "How long to keep changes, in seconds, or none to drop the feed."),
                 new("maxBytes", "The size limit of the log on each node. The default is 4 GiB.", ApiType.Integer),
             ]),
+        Stage("index", (_, request) => Index(request.HttpContext), "stageIndex", "Stage an index of a field of JSON values", () =>
+        [
+            Required("name", "The name of the index: letters, digits, dots, hyphens and underscores."),
+            Required("path", "The field, such as $.customer.id, or none to drop the index."),
+            new("prefix", "The key prefix. The empty prefix matches all keys. Required unless the index is dropped."),
+        ]),
         Change("POST /cluster/commit", CommitAsync,
             "commit", "Commit the changes staged on this node", () => []),
         Change("POST /cluster/moves:cancel", (http, node, _) => node.RingChanges.ProposeAsync(CancelMoves, http.RequestAborted),
@@ -283,6 +289,17 @@ internal static class ChangeEndpoints
         return ConflictPolicies.TryParse(name, out var policy)
             ? new RuleEdit([.. prefix], policy)
             : throw new BadHttpInput($"'policy' is '{name}'; it must be {ConflictPolicies.Choice}, or none to remove the rule.");
+    }
+
+    /// <summary>Parses an index edit. The path <c>none</c> drops the index.</summary>
+    private static IndexEdit Index(HttpContext http)
+    {
+        var name = Text(http.Request, "name");
+        var text = Text(http.Request, "path");
+        if (text == "none") return IndexEdit.Drop(name);
+        return FieldPath.TryParse(text, out var path, out var error)
+            ? new IndexEdit(name, [.. PrefixOf(TargetOf(http, "/cluster/plan:index"))], path)
+            : throw new BadHttpInput(error);
     }
 
     private static int Number(HttpRequest request, string name) =>

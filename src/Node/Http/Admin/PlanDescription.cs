@@ -19,6 +19,7 @@ internal static class PlanDescription
             WarningOf(plan) ?? PlannedReceiver.SpaceWarning(receivers, partition),
             ToleranceWarning(RingMoves.FailuresSurvivedAfterMoves(plan.Before), survivableAfterward),
             edits.Any(edit => edit is PartitionsEdit { Partitions: not null }) ? null : SplitNotice(plan),
+            IndexEdit.RebuildWarning(plan.Before, plan.After),
         ];
         var risk = PairRisk.Of(plan.Before);
         var riskAfterward = PairRisk.Of(plan.After);

@@ -80,6 +80,7 @@ public sealed class OpenApiResponseTests : IAsyncLifetime, IAsyncDisposable
     {
         await CheckAsync(200, "POST /cluster/plan:rule?prefix=strong/&policy=strong");
         await CheckAsync(200, "POST /cluster/plan:feed?prefix=product/&retention=3600");
+        await CheckAsync(200, "POST /cluster/plan:index?name=by-user&prefix=session/&path=$.user");
         await CheckAsync(200, "POST /cluster/plan:rule?prefix=%FF&policy=last-write-wins");
         await CheckAsync(200, "POST /cluster/commit");
         foreach (var node in _cluster.Nodes)

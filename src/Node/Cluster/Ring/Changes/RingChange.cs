@@ -53,8 +53,9 @@ internal static class RingChange
         if (edits.Any(edit => edit is JoinEdit)) next = PartitionGrowth.BeforeJoins(next);
         foreach (var rule in edits.OfType<RuleEdit>()) next = RuleChange.Apply(next, rule);
         next = edits.OfType<FeedEdit>().Aggregate(next, (before, edit) => edit.ApplyTo(before));
+        next = edits.OfType<IndexEdit>().Aggregate(next, (before, edit) => edit.ApplyTo(before));
         if (RingTooLarge.Of(next.Partitions.Length, next.Replicas) is { } tooLarge) throw new RingChangeException(tooLarge.Message);
-        var isRebalanced = edits.Any(edit => edit is not (ReplaceEdit or AddressEdit or PartitionsEdit or RuleEdit or FeedEdit));
+        var isRebalanced = edits.Any(edit => edit is not (ReplaceEdit or AddressEdit or PartitionsEdit or RuleEdit or FeedEdit or IndexEdit));
         if (edits.Any(edit => edit is RegroupEdit)) next = next with { NeedsRegrouping = true };
         return RingSize.Marked(Planned(next, isRebalanced));
     }
@@ -158,7 +159,7 @@ internal static class RingChange
                 return With(members, name, member => member with { Weight = weight });
             case PlaceEdit { Name: var name, DataCenter: var dataCenter, Rack: var rack }:
                 return With(members, name, member => member with { DataCenter = dataCenter, Rack = rack });
-            case PartitionsEdit or ReplicasEdit or RuleEdit or FeedEdit or RegroupEdit:
+            case PartitionsEdit or ReplicasEdit or RuleEdit or FeedEdit or IndexEdit or RegroupEdit:
                 return members;
             case AddressEdit address:
                 var at = IndexOf(members, member => member.ReplicaId == address.Replica, address.Replica.ToString());

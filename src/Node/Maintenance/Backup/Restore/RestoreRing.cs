@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Builds the ring with which a restore begins: it has the backup's rules and feeds, and a higher revision floor. Pure.</summary>
+/// <summary>Builds the ring with which a restore begins: it has the backup's declarations, and a higher revision floor. Pure.</summary>
 internal static class RestoreRing
 {
     /// <summary>JavaScript clients read fencing tokens exactly up to this value, and ballots stay within their counters.</summary>
@@ -27,6 +27,7 @@ internal static class RestoreRing
         };
         next = RuleEdits(ring, request).Where(edit => !Weakens(ring, edit)).Aggregate(next, RuleChange.Apply);
         next = FeedEdits(ring, request).Aggregate(next, (before, edit) => edit.ApplyTo(before));
+        next = IndexEdits(ring, request).Aggregate(next, (before, edit) => edit.ApplyTo(before));
         // Owners then reject coordinators that still use the old floor or a register that they cached earlier.
         return RuleChange.Fenced(next);
     }
@@ -71,6 +72,12 @@ internal static class RestoreRing
         .Where(feed => GatedFeature.Feeds.IsEnabledIn(ring) && feed.Prefix.AsSpan().StartsWith(request.Prefix.AsSpan()))
         .Where(feed => !ring.Feeds.Any(own => own.Prefix.AsSpan().SequenceEqual(feed.Prefix.AsSpan())))
         .Select(feed => new FeedEdit(feed.Prefix, feed.Retention) { LimitBytes = feed.LimitBytes });
+
+    /// <summary>Declares the backup's indexes within the restored prefix. The cluster's own indexes keep their names.</summary>
+    private static IEnumerable<IndexEdit> IndexEdits(RingDocument ring, RestoreRequest request) => request.Source.Indexes
+        .Where(index => GatedFeature.Indexes.IsEnabledIn(ring) && index.Prefix.AsSpan().StartsWith(request.Prefix.AsSpan()))
+        .Where(index => ring.Indexes.All(own => own.Name != index.Name))
+        .Select(index => new IndexEdit(index.Name, index.Prefix, index.Path));
 
     private static bool Weakens(RingDocument ring, RuleEdit edit) =>
         edit.Policy != ConflictPolicy.Strong && PolicyOf(ring, edit.Prefix.AsSpan()) == ConflictPolicy.Strong;

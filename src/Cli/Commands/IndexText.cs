@@ -1,0 +1,16 @@
+namespace AkkaKv.Cli;
+
+/// <summary>Parses the arguments of an index, and describes indexes.</summary>
+internal static class IndexText
+{
+    public static string QueryOf(string name, string prefix, string? path)
+    {
+        var named = $"name={Uri.EscapeDataString(name)}";
+        if (path is not null) return $"{named}&prefix={Uri.EscapeDataString(prefix)}&path={Uri.EscapeDataString(path)}";
+        return prefix == "none"
+            ? $"{named}&path=none"
+            : throw CliException.Usage(
+                "The path is missing. Put it in single quotes, such as '$.customer.id'. "
+                + "To drop an index, run `akkakv cluster index NAME none`.");
+    }
+}
