@@ -13,11 +13,11 @@ internal static class RetryingRequest
     /// for an outage.
     /// </summary>
     /// <param name="client">The client.</param>
-    /// <param name="request">A <see cref="ListKeys"/> or a <see cref="Scan"/>.</param>
+    /// <param name="request">The request for the page.</param>
     /// <param name="isFirst">True for the first page.</param>
     /// <param name="cancellationToken">Stops the wait.</param>
     public static async Task<ClientReply> ReadPageAsync(
-        IAkkaKvClient client, IClientRequest request, bool isFirst, CancellationToken cancellationToken)
+        IAkkaKvClient client, IListing request, bool isFirst, CancellationToken cancellationToken)
     {
         var timeout = request.Timeout ?? client.Options.Timeout;
         var retries = new RetryLoop(RetryRule.Job, client.Options.TimeProvider);
@@ -29,7 +29,7 @@ internal static class RetryingRequest
 
             var left = retries.Left(limit);
             var isShortened = left < timeout;
-            reply = await client.SendAsync(isShortened ? Within(request, left) : request, cancellationToken).ConfigureAwait(false);
+            reply = await client.SendAsync(isShortened ? request.WithTimeout(left) : request, cancellationToken).ConfigureAwait(false);
             // The earlier failure names the cause.
             if (isShortened && reply is RequestTimeout) return failure;
         }
@@ -53,7 +53,4 @@ internal static class RetryingRequest
         reply = WriteRetries.Report(reply, isUncertain: write is { WriteId.IsRetry: true });
         if (reply is RequestFailure failure) throw RequestBuilder.ExceptionOf(failure, write);
     }
-
-    private static IClientRequest Within(IClientRequest page, TimeSpan timeout) =>
-        page is Scan scan ? scan with { Timeout = timeout } : (ListKeys)page with { Timeout = timeout };
 }

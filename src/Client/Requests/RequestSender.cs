@@ -27,7 +27,7 @@ internal sealed class RequestSender(ClientLoop loop, ClientSettings settings)
         MultiRequest several => SendAllAsync(several, cancellationToken),
         Transact { WriteId: null, IsReadOnly: false } transaction => TransactWithNewIdAsync(transaction, cancellationToken),
         Transact transaction => TransactAsync(transaction, span, cancellationToken),
-        ListKeys list => ListAsync(list, span, cancellationToken),
+        IOrderedListing list => ListAsync(list, span, cancellationToken),
         Scan scan => loop.SendAsync<ClientReply>(
             MessageKind.Scan, ProtocolCodec.Encode(scan), StartTokenOf(scan), scan.Timeout, throws: false, cancellationToken, span)!,
         null => throw new ArgumentNullException(nameof(request)),
@@ -80,14 +80,17 @@ internal sealed class RequestSender(ClientLoop loop, ClientSettings settings)
         BinaryPrimitives.TryReadUInt64BigEndian(scan.Cursor.Span, out var token) ? new Token(token) : default;
 
     /// <summary>Any node can coordinate a listing, so a random token spreads the load.</summary>
-    private async Task<ClientReply> ListAsync(ListKeys list, Activity? span, CancellationToken cancellationToken)
+    private async Task<ClientReply> ListAsync(IOrderedListing list, Activity? span, CancellationToken cancellationToken)
     {
+        var query = list as QueryIndex;
+        if (query?.Validate() is { } invalid) return invalid;
+        var kind = ProtocolCodec.KindOf(list);
         var token = new Token((ulong)Random.Shared.NextInt64() << 1);
         var reply = await loop.SendAsync<ClientReply>(
-            MessageKind.ListKeys, ProtocolCodec.Encode(list), token, list.Timeout, throws: false, cancellationToken, span)
+            kind, ProtocolCodec.Encode(list), token, list.Timeout, throws: false, cancellationToken, span)
             .ConfigureAwait(false);
-        return LegacyErrors.IsUnknownKind(reply, MessageKind.ListKeys)
-            ? new IndexNotReady("the node that received the request runs an older release")
+        return LegacyErrors.IsUnknownKind(reply, kind)
+            ? new IndexNotReady("the node that received the request runs an older release") { Index = query?.Index }
             : reply!;
     }
 

@@ -53,6 +53,7 @@ internal static class ClientTelemetry
             Acquire => ("acquire", 1),
             Release => ("release", 1),
             ListKeys => ("list", 1),
+            QueryIndex => ("query", 1),
             Scan => ("scan", 1),
             Transact => ("transact", 1),
             _ => ("put", 1),

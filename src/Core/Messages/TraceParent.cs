@@ -71,6 +71,7 @@ internal sealed record TraceParent(ActivityTraceId TraceId, ActivitySpanId SpanI
         Transact request => request.Trace,
         StepVector request => request.Trace,
         ListKeys request => request.Trace,
+        QueryIndex request => request.Trace,
         Scan request => request.Trace,
         _ => null,
     };
@@ -83,6 +84,7 @@ internal sealed record TraceParent(ActivityTraceId TraceId, ActivitySpanId SpanI
         Transact request => request with { Trace = parent },
         StepVector request => request with { Trace = parent },
         ListKeys request => request with { Trace = parent },
+        QueryIndex request => request with { Trace = parent },
         Scan request => request with { Trace = parent },
         MultiGet request => request with { Gets = [.. request.Gets.Select(get => get with { Trace = parent })] },
         MultiPut request => request with { Writes = [.. request.Writes.Select(write => write with { Trace = parent })] },

@@ -134,6 +134,37 @@ internal static class ClientCodec
         Timeout = wire.HasTimeoutMilliseconds ? TimeSpan.FromMilliseconds(wire.TimeoutMilliseconds) : null,
     };
 
+    public static Wire.QueryIndex ToWire(QueryIndex query)
+    {
+        var wire = new Wire.QueryIndex
+        {
+            Index = query.Index ?? "",
+            Cursor = Wrap(query.Cursor),
+            Limit = (uint)Math.Max(0, query.Limit),
+            OmitsValues = query.OmitsValues,
+            AllowsIncomplete = query.AllowsIncomplete,
+            R = query.R.Code,
+        };
+        if (query.EqualTo is { } value) wire.EqualTo = value.Json;
+        if (query.From is { } from) wire.From = from.Json;
+        if (query.Until is { } until) wire.Until = until.Json;
+        if (query.Timeout is { } timeout) wire.TimeoutMilliseconds = LaneCodec.Milliseconds(timeout);
+        return wire;
+    }
+
+    public static QueryIndex FromWire(Wire.QueryIndex wire) => new(wire.Index)
+    {
+        EqualTo = wire.HasEqualTo ? IndexValue.FromJson(wire.EqualTo) : null,
+        From = wire.HasFrom ? IndexValue.FromJson(wire.From) : null,
+        Until = wire.HasUntil ? IndexValue.FromJson(wire.Until) : null,
+        Cursor = wire.Cursor.Memory,
+        Limit = checked((int)wire.Limit),
+        OmitsValues = wire.OmitsValues,
+        AllowsIncomplete = wire.AllowsIncomplete,
+        R = new Consistency(wire.R),
+        Timeout = wire.HasTimeoutMilliseconds ? TimeSpan.FromMilliseconds(wire.TimeoutMilliseconds) : null,
+    };
+
     public static Wire.WriteDone ToWire(WriteDone done)
     {
         var wire = new Wire.WriteDone
@@ -213,9 +244,11 @@ internal static class ClientCodec
 
     public static ScanPage FromWire(Wire.ScanPage wire) => new([.. wire.Rows.Select(FromWire)], wire.Cursor.Memory);
 
-    public static Wire.KeyPage ToWire(KeyPage page) => new() { Rows = { page.Rows.Select(ToWire) }, Next = Wrap(page.Next) };
+    public static Wire.KeyPage ToWire(KeyPage page) =>
+        new() { Rows = { page.Rows.Select(ToWire) }, Next = Wrap(page.Next), IsIncomplete = page.IsIncomplete };
 
-    public static KeyPage FromWire(Wire.KeyPage wire) => new([.. wire.Rows.Select(FromWire)], wire.Next.Memory);
+    public static KeyPage FromWire(Wire.KeyPage wire) =>
+        new([.. wire.Rows.Select(FromWire)], wire.Next.Memory) { IsIncomplete = wire.IsIncomplete };
 
     public static Wire.ScanRow ToWire(ScanRow row) => new() { Key = Wrap(row.Key), Row = ToWire(row.Row) };
 

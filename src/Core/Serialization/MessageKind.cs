@@ -206,6 +206,9 @@ public enum MessageKind
     /// <summary><see cref="Protocol.KeyPage"/>.</summary>
     KeyPage = 111,
 
+    /// <summary><see cref="Protocol.QueryIndex"/>.</summary>
+    QueryIndex = 112,
+
     /// <summary><see cref="Protocol.ChangeSubscribe"/>.</summary>
     ChangeSubscribe = 150,
 

@@ -28,6 +28,7 @@ public static class ProtocolCodec
         Get => MessageKind.Get,
         Scan => MessageKind.Scan,
         ListKeys => MessageKind.ListKeys,
+        QueryIndex => MessageKind.QueryIndex,
         MultiGet => MessageKind.MultiGet,
         MultiPut => MessageKind.MultiPut,
         ClientRingQuery => MessageKind.ClientRingQuery,
@@ -171,6 +172,7 @@ public static class ProtocolCodec
                 MessageKind.Get => RequestWire.ReadGet(new WireReader(bytes)),
                 MessageKind.Scan => ClientCodec.FromWire(Wire.Scan.Parser.ParseFrom(span)),
                 MessageKind.ListKeys => ClientCodec.FromWire(Wire.ListKeys.Parser.ParseFrom(span)),
+                MessageKind.QueryIndex => ClientCodec.FromWire(Wire.QueryIndex.Parser.ParseFrom(span)),
                 MessageKind.MultiGet => MultiCodec.FromWire(Wire.MultiGet.Parser.ParseFrom(span)),
                 MessageKind.MultiPut => MultiCodec.FromWire(Wire.MultiPut.Parser.ParseFrom(span)),
                 MessageKind.ClientRingQuery => ClientRingCodec.FromWire(Wire.ClientRingQuery.Parser.ParseFrom(span)),
@@ -356,6 +358,7 @@ public static class ProtocolCodec
     {
         Scan scan => ClientCodec.ToWire(scan),
         ListKeys list => ClientCodec.ToWire(list),
+        QueryIndex query => ClientCodec.ToWire(query),
         MultiGet multi => MultiCodec.ToWire(multi),
         MultiPut multi => MultiCodec.ToWire(multi),
         ClientRingQuery query => ClientRingCodec.ToWire(query),

@@ -31,6 +31,7 @@ internal static class RandomMessages
         if (type == typeof(ReadOnlyMemory<byte>)) return (ReadOnlyMemory<byte>)Bytes(random, random.Next(200));
         if (type == typeof(Google.Protobuf.ByteString)) return Google.Protobuf.ByteString.CopyFrom(Bytes(random, random.Next(200)));
         if (type == typeof(Consistency)) return new Consistency(random.Next(-4, 6));
+        if (type == typeof(IndexValue)) return random.Next(2) == 0 ? IndexValue.FromString(Text(random)) : (IndexValue)random.NextDouble();
         if (type == typeof(WriteRequest)) return Of(OneOf(random, typeof(Put), typeof(Delete)), random);
         if (type == typeof(ClientRequest)) return Of(OneOf(random, typeof(Get), typeof(Put), typeof(Delete), typeof(Add)), random);
         if (type == typeof(ReplicaRequest)) return Of(OneOf(random, typeof(ReplicaStore), typeof(RegisterAccept), typeof(RecordPush)), random);

@@ -61,6 +61,18 @@ internal static class Samples
             Timeout = TimeSpan.FromSeconds(5),
         },
         ["key-page-v1"] = new KeyPage([new ScanRow(Bytes("name"), Found())], Bytes("next")),
+        ["query-index-v1"] = new QueryIndex("by-user")
+        {
+            EqualTo = "ann",
+            Cursor = Bytes("next"),
+            Limit = 100,
+            OmitsValues = true,
+            AllowsIncomplete = true,
+            R = Consistency.Quorum,
+            Timeout = TimeSpan.FromSeconds(5),
+        },
+        ["query-index-range-v1"] = new QueryIndex("by-price") { From = 1.5m, Until = 10 },
+        ["key-page-incomplete-v1"] = new KeyPage([], default) { IsIncomplete = true },
         ["watch-keys-v1"] = new WatchKeys("user:") { IsPrefix = true, IncludesExisting = true, OmitsValues = true, ResumeToken = "AQI", Id = "users" },
         ["watch-batch-v1"] = new WatchBatch(
             [new WatchReset(WatchResetReason.SlowConsumer), new KeyChanged(Bytes("name"), Found()), new KeyDeleted(Bytes("age")), new WatchCaughtUp()], "AQI"),
@@ -70,6 +82,7 @@ internal static class Samples
         ["failure-watch-unsupported-v1"] = new WatchUnsupported("n2"),
         ["failure-too-many-watches-v1"] = new TooManyWatches(100_000),
         ["failure-index-not-ready-v1"] = new IndexNotReady("n2 runs an older release"),
+        ["failure-field-index-not-ready-v1"] = new IndexNotReady("n2 is building it") { Index = "by-user" },
         ["failure-condition-failed-v1"] = new ConditionFailed(1, "the key has version 8", "8"),
         ["failure-transaction-aborted-v1"] = new TransactionAborted("its keys were busy"),
         ["transact-v1"] = new Transact(

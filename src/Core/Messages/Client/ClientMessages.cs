@@ -220,7 +220,7 @@ public sealed record Get : ClientRequest
 /// Reads all rows in the cluster in token order, one page at a time. The response is a <see cref="ScanPage"/> or a
 /// <see cref="RequestFailure"/>. To list a prefix or a range in key order, use <see cref="ListKeys"/>.
 /// </summary>
-public sealed record Scan : IClientRequest
+public sealed record Scan : IClientRequest, IListing
 {
     /// <summary>The cursor of the previous page; empty for the first page.</summary>
     public ReadOnlyMemory<byte> Cursor { get; init; }
@@ -241,6 +241,8 @@ public sealed record Scan : IClientRequest
 
     /// <summary>Null unless the request belongs to a sampled trace.</summary>
     internal TraceParent? Trace { get; init; }
+
+    IListing IListing.WithTimeout(TimeSpan timeout) => this with { Timeout = timeout };
 }
 
 /// <summary>The response to a client request.</summary>

@@ -9,7 +9,7 @@ namespace AkkaKv.Protocol;
 /// The cost depends on the number of keys returned, not on the size of the cluster's data. A listing is not a snapshot: a key that exists
 /// throughout appears exactly once, and a key that is written or deleted meanwhile may or may not appear.
 /// </remarks>
-public sealed record ListKeys : IClientRequest
+public sealed record ListKeys : IClientRequest, IOrderedListing
 {
     /// <summary>The maximum and default of <see cref="Limit"/>.</summary>
     public const int MaximumLimit = 1000;
@@ -51,6 +51,11 @@ public sealed record ListKeys : IClientRequest
 
     /// <summary>True to list collections as their stored heads. Not serialized.</summary>
     internal bool ReturnsHeads { get; init; }
+
+    IListing IListing.WithTimeout(TimeSpan timeout) => this with { Timeout = timeout };
+
+    IOrderedListing IOrderedListing.PageAt(ReadOnlyMemory<byte> next, int limit) =>
+        this with { From = next.IsEmpty ? From : next, Limit = limit };
 }
 
 /// <summary>A page of a <see cref="ListKeys"/> or <see cref="QueryIndex"/> request.</summary>

@@ -12,7 +12,7 @@ namespace AkkaKv.Protocol;
 /// value of the field that matches. Like a listing, a query is not a snapshot.
 /// </remarks>
 /// <param name="Index">The name of the index.</param>
-public sealed record QueryIndex(string Index) : IClientRequest
+public sealed record QueryIndex(string Index) : IClientRequest, IOrderedListing
 {
     /// <summary>The value that the field must have; null for a range.</summary>
     public IndexValue? EqualTo { get; init; }
@@ -46,9 +46,28 @@ public sealed record QueryIndex(string Index) : IClientRequest
     /// <summary>Null unless the request belongs to a sampled trace.</summary>
     internal TraceParent? Trace { get; init; }
 
+    /// <summary>
+    /// The ID of the index whose prefix access control has checked; null if the caller may read all keys. Not serialized.
+    /// </summary>
+    internal long? AuthorizedIndexId { get; set; }
+
     /// <summary>The failure for an index that the cluster does not have.</summary>
     internal BadRequest UnknownIndex => new(
         $"There is no index named '{Index}'. 'akkakv status' lists the indexes, and 'akkakv cluster index NAME PREFIX PATH' adds one.");
+
+    IListing IListing.WithTimeout(TimeSpan timeout) => this with { Timeout = timeout };
+
+    IOrderedListing IOrderedListing.PageAt(ReadOnlyMemory<byte> next, int limit) => this with { Cursor = next, Limit = limit };
+
+    /// <summary>
+    /// Returns null if the query may run on the index that now has its name. An index that was redeclared after the access check may cover
+    /// other keys, so the client must retry.
+    /// </summary>
+    internal RequestFailure? ValidateTarget(FieldIndex? index)
+    {
+        if (index is null) return UnknownIndex;
+        return AuthorizedIndexId is { } id && id != index.Id ? new NotReady($"the index '{Index}' has just been changed") : null;
+    }
 
     /// <summary>Returns null if the request is valid.</summary>
     internal BadRequest? Validate() => this switch

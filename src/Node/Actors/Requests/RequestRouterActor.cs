@@ -15,7 +15,7 @@ namespace AkkaKv.Node;
 /// <code>
 /// any ActorRequest         from an application   -> ClientActor, which admits it and sends it back in order
 /// Put, Get, Delete, Scan   from any actor        -> ClientReply to its sender
-/// ListKeys                 from any actor        -> ClientReply to its sender, from a coordinator on this node
+/// ListKeys, QueryIndex     from any actor        -> ClientReply to its sender, from a coordinator on this node
 /// MultiGet, MultiPut       from any actor        -> MultiRequestActor, which sends back one RouterRequest per key
 /// Transact                 from any actor        -> TransactionsHandle, which sends back one RouterRequest per step
 /// IWatchCommand            from any actor        -> SubscriptionsActor, which sends WatchUpdate to its sender
@@ -65,8 +65,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
         Receive<Transact>(request => Run(request, new Client(Sender, null), request.Timeout));
         Receive<RouterRequest>(OnRouterRequest);
         Receive<ClientRequest>(request => Accept(request, new Client(Sender, null), request.Timeout));
-        Receive<ListKeys>(list => _router.Accept(list, new Client(Sender, null), list.Timeout));
-        Receive<Scan>(scan => _router.Accept(scan, new Client(Sender, null), scan.Timeout));
+        Receive<IListing>(list => _router.Accept(list, new Client(Sender, null), list.Timeout));
         Receive<WorkResponse>(OnResponse);
         Receive<Batch<WorkResponse>>(batch =>
         {

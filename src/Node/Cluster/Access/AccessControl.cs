@@ -26,6 +26,7 @@ internal sealed class AccessControl
     private readonly TimeProvider _time;
     private readonly Authenticator _authenticator;
     private volatile AccessPolicy? _policy;
+    private volatile FieldIndex[] _indexes = [];
     private volatile AnonymousRequest? _lastAnonymous;
     private long _anonymousRequests;
 
@@ -60,6 +61,9 @@ internal sealed class AccessControl
         _policy = policy;
     }
 
+    /// <summary>Sets the declarations that determine which keys a query reads.</summary>
+    public void UseIndexes(IEnumerable<FieldIndex> indexes) => _indexes = [.. indexes];
+
     /// <summary>
     /// Verifies a user's password. While the mode is off, credentials may be meant for a proxy, so they are ignored and the caller is
     /// anonymous.
@@ -85,6 +89,7 @@ internal sealed class AccessControl
             return null;
         }
 
+        if (request is QueryIndex query && MissingLogin(caller) is null) return CheckIndex(caller, query, source);
         Audit.Denied(caller, source, AccessRules.Describe(caller, request));
         return MissingLogin(caller) ?? AccessRules.Denial(caller, request);
     }
@@ -150,6 +155,21 @@ internal sealed class AccessControl
         : caller.Kind == CallerKind.ViewerToken ? ViewerHasNoKeys
         : caller.IsRevoked ? LoginRevoked
         : null;
+
+    /// <summary>Checks the right to the index's prefix, and binds the query to that declaration in case the name is redeclared.</summary>
+    private RequestFailure? CheckIndex(Caller caller, QueryIndex query, IPAddress? source)
+    {
+        if (_indexes.FirstOrDefault(declared => declared.Name == query.Index) is not { } index)
+            return query.Validate() ?? query.UnknownIndex;
+        if (AccessRules.Allows(caller, index))
+        {
+            query.AuthorizedIndexId = index.Id;
+            return null;
+        }
+
+        Audit.Denied(caller, source, AccessRules.Describe(caller, query));
+        return AccessRules.Denial(caller, index);
+    }
 
     private void AuditDeletions(Caller caller, IProtocolMessage request, IPAddress? source)
     {

@@ -11,7 +11,7 @@ internal static class AccessRules
 {
     /// <summary>True if messages of a type have a rule. A new kind of single-key request needs one unless it is a write.</summary>
     public static bool Covers(Type message) =>
-        message == typeof(Get) || message == typeof(ListKeys) || message == typeof(Scan) || message == typeof(ClientRingQuery)
+        message == typeof(Get) || message.IsAssignableTo(typeof(IListing)) || message == typeof(ClientRingQuery)
         || message == typeof(WatchKeys) || message.IsAssignableTo(typeof(WriteRequest)) || message.IsAssignableTo(typeof(MultiRequest))
         || message == typeof(Transact) || message == typeof(DataCenterQuery);
 
@@ -25,11 +25,16 @@ internal static class AccessRules
         Scan scan => caller.Has(AccessRight.Read, scan.Prefix.Span),
         WatchKeys watch => caller.Has(AccessRight.Read, watch.Key.Span),
         ListKeys list => caller.Has(AccessRight.Read, list.Prefix.Span) || IsReadable(caller, KeyBounds.Of(list)),
+        // A caller with narrower grants needs the index's declaration; see the other overload.
+        QueryIndex => caller.Has(AccessRight.Read, []),
         MultiRequest multi => HasLogin(caller) && FirstDenied(caller, multi) is null,
         Transact transaction => HasLogin(caller) && FirstDenied(caller, transaction) is null,
         ClientRingQuery or DataCenterQuery => HasLogin(caller),
         _ => false,
     };
+
+    /// <summary>True if a caller may query an index.</summary>
+    public static bool Allows(Caller caller, FieldIndex index) => caller.Has(AccessRight.Read, index.Prefix.AsSpan());
 
     /// <summary>Describes a request for the audit log, without its value.</summary>
     public static string Describe(Caller caller, IProtocolMessage message) => message switch
@@ -37,6 +42,7 @@ internal static class AccessRules
         ClientRequest request => $"{request.GetType().Name} {AuditText.Quote(request.Key.Span)}",
         Scan scan => $"Scan {AuditText.Quote(scan.Prefix.Span)}",
         ListKeys list => $"ListKeys {AuditText.Quote(list.Prefix.Span)}",
+        QueryIndex query => $"QueryIndex {AuditText.Quote(query.Index ?? "")}",
         WatchKeys watch => $"WatchKeys {AuditText.Quote(watch.Key.Span)}",
         MultiRequest multi when FirstDenied(caller, multi) is { } entry => Describe(caller, entry),
         Transact transaction when FirstDenied(caller, transaction) is { } entry => $"Transact with {Describe(caller, entry)}",
@@ -56,6 +62,10 @@ internal static class AccessRules
         Transact transaction when FirstDenied(caller, transaction) is { } entry => Denial(caller, entry),
         _ => new Forbidden($"Clients may not send {message.GetType().Name} messages."),
     };
+
+    public static Forbidden Denial(Caller caller, FieldIndex index) => new(
+        $"The index '{index.Name}' covers the prefix {AuditText.Quote(index.Prefix.AsSpan())}, which the user '{caller.Name}' may not "
+        + "read. An administrator can grant the right with 'akkakv user grant'.");
 
     public static Forbidden Denial(Caller caller, AccessRight right, ReadOnlySpan<byte> key) => new(
         $"The user '{caller.Name}' does not have the {AccessNames.Of(right)} right to the key {AuditText.Quote(key)}. "

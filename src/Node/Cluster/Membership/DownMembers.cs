@@ -39,7 +39,8 @@ internal sealed class DownMembers(IEnumerable<ReplicaId> members)
     {
         ClientRequest single when ring.Conflicts.IsStrong(single.Key.Span) => Explain(failure, ring, Token.Of(single.Key.Span)),
         Get get when failure.Cause.Length == 0 => NameDownOwners(failure, ring, Token.Of(get.Key.Span)),
-        ListKeys or Scan => Enumerable.Range(0, ring.Document.Partitions.Length)
+        QueryIndex { AllowsIncomplete: true } => failure,
+        IListing => Enumerable.Range(0, ring.Document.Partitions.Length)
             .Select(partition => Explain(failure, ring, ring.StartOf(partition))).FirstOrDefault(explained => explained.IsOutage, failure),
         _ => failure,
     };

@@ -44,7 +44,8 @@ internal static class BatchEndpoint
         using var reads = new SemaphoreSlim(node.Traffic.Router.Reads.ReadsWithin(ReadAheadBytes, minimum: 1));
         await Task.WhenAll(items.Select(async item =>
         {
-            var isRead = item.Kind is MessageKind.Get or MessageKind.ListKeys or MessageKind.Scan or MessageKind.ClientRingQuery;
+            var isRead = item.Kind is MessageKind.Get or MessageKind.ListKeys or MessageKind.QueryIndex or MessageKind.Scan
+                or MessageKind.ClientRingQuery;
             if (isRead) await reads.WaitAsync(http.RequestAborted).ConfigureAwait(false);
             try
             {
@@ -134,7 +135,7 @@ internal static class BatchEndpoint
                 new BadRequest($"Only nodes may send a message of kind {item.Kind}."),
             Transact large when TransactionLimits.IsLarge(large) =>
                 await sender.SendAsync(large with { Memory = memory }, large.Timeout ?? timeout).ConfigureAwait(false),
-            ClientRequest or ListKeys or Scan or Transact =>
+            ClientRequest or IListing or Transact =>
                 await sender.SendAsync(MessageGate.Within(message, timeout), timeout).ConfigureAwait(false),
             ClientRingQuery query => query.ResponseFrom(ring, node.Peers.Addresses.LanePortOf),
             DataCenterQuery query => node.Peers.Lag.StatusFor(query),

@@ -8,7 +8,7 @@ namespace AkkaKv.Node;
 
 /// <summary>Asks a coordinator to handle a request. The response is a <see cref="WorkResponse"/>.</summary>
 /// <param name="Number">The correlation ID, chosen by the sender.</param>
-/// <param name="Request">A <see cref="ClientRequest"/>, <see cref="ListKeys"/> or <see cref="Scan"/>.</param>
+/// <param name="Request">A <see cref="ClientRequest"/> or an <see cref="IListing"/>.</param>
 /// <param name="Deadline">In monotonic milliseconds.</param>
 internal readonly record struct CoordinatorWork(ulong Number, IProtocolMessage Request, long Deadline)
     : INoSerializationVerificationNeeded;

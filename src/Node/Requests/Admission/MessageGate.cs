@@ -22,8 +22,7 @@ internal sealed class MessageGate(RequestMonitor monitor)
     {
         ClientRequest one => one with { Timeout = left },
         MultiRequest several => several with { Timeout = left },
-        ListKeys list => list with { Timeout = left },
-        Scan scan => scan with { Timeout = left },
+        IListing listing => listing.WithTimeout(left),
         Transact transaction => transaction with { Timeout = left },
         _ => request,
     };
@@ -33,6 +32,7 @@ internal sealed class MessageGate(RequestMonitor monitor)
         MultiGet => "multi-get",
         MultiPut => "multi-put",
         ListKeys => "list",
+        QueryIndex => "query",
         MergeableUpdate => "update",
         _ => request.GetType().Name.ToLowerInvariant(),
     };

@@ -71,7 +71,7 @@ internal sealed class RequestMonitor : IDisposable
         }
 
         if (request is not null && (TraceParent.In(request) ?? ticket.TraceHeader) is { } parent) StartSpan(ref ticket, request, parent);
-        if (request is ClientRequest or ListKeys or Scan && _admission.Enter(request, ref ticket.Admitted) is { } full)
+        if (request is ClientRequest or IListing && _admission.Enter(request, ref ticket.Admitted) is { } full)
             return Reject(ref ticket, full);
         if (!isPaced && ticket.IsTimed) ticket.Permit = Fairness.Enter(ticket.Share, ticket.Cost, ticket.Size.IsSplit);
         ticket.Verdict = Verdict.Start;

@@ -26,7 +26,7 @@ internal static class MessageRules
     {
         MessageKind.Put or MessageKind.Delete or MessageKind.Get or MessageKind.Scan or MessageKind.ListKeys or MessageKind.MultiGet
             or MessageKind.MultiPut or MessageKind.Add or MessageKind.AddWithExpiry or MessageKind.Acquire or MessageKind.Release
-            or MessageKind.ClientRingQuery or MessageKind.WatchKeys or MessageKind.Transact
+            or MessageKind.ClientRingQuery or MessageKind.WatchKeys or MessageKind.Transact or MessageKind.QueryIndex
             or MessageKind.DataCenterQuery or MessageKind.MergeableUpdate => MessageRule.ClientRequest,
 
         MessageKind.ContinueWatch or MessageKind.CancelWatch => MessageRule.WatchControl,

@@ -31,7 +31,7 @@ internal sealed class CoordinatorSelector<TClient>
     {
         // A listing reads from all nodes, so forwarding it would gain nothing. This node coordinates it even if its own stores are down.
         // A vectored read, a local reservation and a condition on a tag cannot be sent to another node.
-        if (routed.Request is ListKeys or ReadKeys or Reserve { IsLocal: true } or WriteRequest { Condition.ComparesTag: true })
+        if (routed.Request is IOrderedListing or ReadKeys or Reserve { IsLocal: true } or WriteRequest { Condition.ComparesTag: true })
             return routed.Tried is { Count: > 0 } ? null : _environment.Self;
         Use(routed, ring);
         if (routed.Request is StepVector)

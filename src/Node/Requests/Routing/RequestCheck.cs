@@ -21,7 +21,7 @@ internal static class RequestCheck
     {
         WriteRequest write => ValidateQuorum("w", write.W, ring, localDataCenter),
         Get get => ValidateQuorum("r", get.R, ring, localDataCenter),
-        ListKeys list => ValidateQuorum("r", list.R, ring, localDataCenter),
+        IOrderedListing list => ValidateQuorum("r", list.R, ring, localDataCenter),
         _ => null,
     };
 

@@ -532,7 +532,7 @@ internal sealed class RequestRouter<TClient>
         {
             WriteRequest write => (write.W, _ring!.Document.WriteQuorum),
             Get get => (get.R, _ring!.Document.ReadQuorum),
-            ListKeys list => (list.R, _ring!.Document.ReadQuorum),
+            IOrderedListing list => (list.R, _ring!.Document.ReadQuorum),
             _ => (Consistency.Default, _ring!.Document.ReadQuorum),
         };
         return _ring.RequirementOf(_ring.PartitionOf(routed.Token), level, byDefault, LocalDataCenter);

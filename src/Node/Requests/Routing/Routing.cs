@@ -58,13 +58,14 @@ internal static class Routing
     public static ReplicaId FirstOwnerOf(Ring ring, Token token) => ring.OwnerIdsOf(ring.PartitionOf(token))[0];
 
     /// <summary>
-    /// The token that determines a request's owners; null for a scan with an invalid cursor. For a listing in key order and for
+    /// The token that determines a request's owners; null for a scan with an invalid cursor. For an ordered listing and for
     /// several keys, it only selects the event loop.
     /// </summary>
     public static Token? TokenOf(IProtocolMessage request) => request switch
     {
         ClientRequest client => Token.Of(client.Key.Span),
         ListKeys list => Token.Of(list.Prefix.Span),
+        QueryIndex query => Token.Of((query.EqualTo ?? query.From ?? query.Until)?.Term),
         ReadKeys keys => Token.Of(keys.Keys[0].Span),
         StepVector vector => Token.Of(vector.Steps[0].Key.Span),
         AgreedRead read => Token.Of(read.Key.Span),

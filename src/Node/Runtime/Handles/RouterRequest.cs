@@ -5,7 +5,7 @@ namespace AkkaKv.Node;
 
 /// <summary>A client request for the router, which responds to the sender with a <see cref="WorkResponse"/>.</summary>
 /// <param name="Number">The number that the sender gave this request.</param>
-/// <param name="Request">A <see cref="ClientRequest"/>, <see cref="ListKeys"/> or <see cref="Scan"/>.</param>
+/// <param name="Request">A <see cref="ClientRequest"/> or an <see cref="IListing"/>.</param>
 /// <param name="Remaining">The time left until the client's deadline; null for the node's default timeout.</param>
 /// <param name="ReplyTo">If set, receives the bare reply instead. Not for a <see cref="MultiRequest"/>.</param>
 internal readonly record struct RouterRequest(ulong Number, IProtocolMessage Request, TimeSpan? Remaining, IActorRef? ReplyTo = null)

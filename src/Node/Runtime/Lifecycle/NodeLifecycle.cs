@@ -145,6 +145,7 @@ internal sealed class NodeLifecycle
         _context.Clocks.Use([.. others, _context.Self]);
         _peers.Use(before, ring);
         _disk.Identity.LacksPurgeNumbers = _disk.Directory.LacksPurgeNumbers && others.Count > 0;
+        _context.Access.UseIndexes(ring.Document.Indexes);
         _context.Access.Use(ring.Document.Access);
         LeaveDrain.Use(ring);
         _context.Ring = ring;

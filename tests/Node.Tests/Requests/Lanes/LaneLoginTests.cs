@@ -17,6 +17,8 @@ public sealed class LaneLoginTests
     {
         await using var cluster = await OneNode.StartAsync(Patient);
         await cluster[0].UseAsync(TestUsers.Policy(AccessMode.Enforced));
+        cluster[0].Running.Parts.Context.Access.UseIndexes(
+            [new FieldIndex(1, "app", [.. "app/"u8], FieldPath.Parse("$")), new FieldIndex(2, "other", [.. "other/"u8], FieldPath.Parse("$"))]);
         using var ann = await RawLane.OpenAsync(cluster[0], RawLane.Hello(TestUsers.Ann));
         using var anonymous = await RawLane.OpenAsync(cluster[0], RawLane.Hello());
         using var mistaken = await RawLane.OpenAsync(cluster[0], RawLane.Hello("ann:wrong password"));
@@ -192,7 +194,7 @@ public sealed class LaneLoginTests
         return
         [
             new Put(key, "1"u8.ToArray()), new Get(key), new Delete(key), new ListKeys(prefix),
-            new Scan { Prefix = key.AsMemory(0, prefix.Length) },
+            new Scan { Prefix = key.AsMemory(0, prefix.Length) }, new QueryIndex(prefix.TrimEnd('/')),
             new MultiGet([new Get(key)]), new MultiPut([new Put(key, "1"u8.ToArray())]),
             new Add(key, 1), new Add(key, 1) { TimeToLive = TimeSpan.FromMinutes(1) },
             new Acquire(key, Guid.NewGuid(), TimeSpan.FromSeconds(10)), new Release(key, Guid.NewGuid()), new WatchKeys(key),
