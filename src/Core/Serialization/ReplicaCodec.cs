@@ -35,12 +35,14 @@ internal static class ReplicaCodec
         LimitKeys = (uint)scan.LimitKeys,
         LimitBytes = (uint)scan.LimitBytes,
         ExpiredSince = scan.ExpiredSince is { } since ? Math.Max(1, since) : 0,
+        Index = scan.Index,
     };
 
     public static ReplicaKeyScan FromWire(Wire.ReplicaKeyScan wire) =>
         new(wire.From.Memory, wire.Until.Memory, checked((int)wire.LimitKeys), checked((int)wire.LimitBytes))
         {
             ExpiredSince = wire.ExpiredSince == 0 ? null : wire.ExpiredSince,
+            Index = wire.Index,
         };
 
     public static Wire.ReplicaKeys ToWire(ReplicaKeys page) => new()
@@ -48,11 +50,15 @@ internal static class ReplicaCodec
         Keys = { page.Keys.Select(Wrap) },
         IsEnd = page.IsEnd,
         Lost = { page.Lost.Select(lost => new Wire.LostTokens { First = lost.First.Value, Last = lost.Last.Value }) },
+        Unsorted = { page.Unsorted.Select(Wrap) },
+        HasTooManyUnsorted = page.HasTooManyUnsorted,
     };
 
     public static ReplicaKeys FromWire(Wire.ReplicaKeys wire) => new([.. wire.Keys.Select(key => key.Memory)], wire.IsEnd)
     {
         Lost = [.. wire.Lost.Select(lost => new LostTokens(new Token(lost.First), new Token(lost.Last)))],
+        Unsorted = [.. wire.Unsorted.Select(key => key.Memory)],
+        HasTooManyUnsorted = wire.HasTooManyUnsorted,
     };
 
     public static Wire.HintSettled ToWire(HintSettled settled) =>

@@ -98,7 +98,7 @@ public static class RingCodec
 
     private static ConflictRule FromWire(Wire.ConflictRule wire) => new([.. wire.Prefix.Span], (ConflictPolicy)wire.Policy);
 
-    private static Wire.FieldIndex ToWire(FieldIndex index) => new()
+    internal static Wire.FieldIndex ToWire(FieldIndex index) => new()
     {
         Id = index.Id,
         Name = index.Name,
@@ -106,7 +106,7 @@ public static class RingCodec
         Path = index.Path.ToString(),
     };
 
-    private static FieldIndex FromWire(Wire.FieldIndex wire) => FieldPath.TryParse(wire.Path, out var path, out var error)
+    internal static FieldIndex FromWire(Wire.FieldIndex wire) => FieldPath.TryParse(wire.Path, out var path, out var error)
         ? new FieldIndex(wire.Id, wire.Name, [.. wire.Prefix.Span], path)
         : throw new InvalidDataException(error);
 

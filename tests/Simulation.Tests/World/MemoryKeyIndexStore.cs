@@ -5,7 +5,9 @@ namespace AkkaKv.Simulation.Tests;
 /// <summary>The entries of a simulated node's key index. They survive restarts, and can fail or become corrupt.</summary>
 internal sealed class MemoryKeyIndexStore : IKeyIndexStore
 {
-    private readonly SortedDictionary<byte[], KeyLifetime> _keys = new(Comparer<byte[]>.Create((x, y) => x.AsSpan().SequenceCompareTo(y)));
+    private readonly SortedDictionary<(long Index, byte[] Key), KeyLifetime> _keys = new(Comparer<(long Index, byte[] Key)>.Create(
+        (x, y) => x.Index != y.Index ? x.Index.CompareTo(y.Index) : x.Key.AsSpan().SequenceCompareTo(y.Key)));
+
     private byte[]? _state;
     private ulong _stamp;
     private bool _isDamaged;
@@ -53,10 +55,10 @@ internal sealed class MemoryKeyIndexStore : IKeyIndexStore
     {
         if (IsWritable && (!IsFailing || ++_failures % 2 == 0))
         {
-            foreach (var (key, lifetime) in changes.ToList())
+            foreach (var change in changes.ToList())
             {
-                if (lifetime.IsIndexed) _keys[key.ToArray()] = lifetime;
-                else _keys.Remove(key.ToArray());
+                if (change.IsAdded) _keys[(change.Index, change.Key.ToArray())] = change.Lifetime;
+                else _keys.Remove((change.Index, change.Key.ToArray()));
             }
 
             _state = state.Encode();
@@ -66,19 +68,27 @@ internal sealed class MemoryKeyIndexStore : IKeyIndexStore
         if (!IsWritable) throw new IOException("The simulated key index cannot be written.");
     }
 
-    public IEnumerable<KeyChange> Scan(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until)
+    public IEnumerable<KeyChange> Scan(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until, long index = KeyChange.KeyOrder)
     {
         IsCorrupt = _isDamaged;
         if (IsCorrupt) throw new CorruptionException("keys", 0, "the simulated key index is corrupt");
-        return _keys.Keys.Where(key => from.Span.SequenceCompareTo(key) <= 0 && (until.IsEmpty || until.Span.SequenceCompareTo(key) > 0))
-            .Select(key => new KeyChange(key, _keys[key]));
+        return _keys.Where(entry => entry.Key.Index == index && new Protocol.KeyBounds(from, until).Contains(entry.Key.Key))
+            .Select(entry => new KeyChange(entry.Key.Key, entry.Value) { Index = index });
     }
 
-    public KeyLifetime LifetimeOf(ReadOnlySpan<byte> key) => _keys.GetValueOrDefault(key.ToArray());
+    public KeyLifetime LifetimeOf(ReadOnlySpan<byte> key, long index) => _keys.GetValueOrDefault((index, key.ToArray()));
 
-    public bool IsSparse(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until, long liveBytes) => false;
+    public long SizeOf(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until, long index = KeyChange.KeyOrder) => 0;
 
-    public void Compact(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until, KeyLifetime expired) => throw new NotSupportedException();
+    public bool IsSparse(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until, long index, long liveBytes) => false;
+
+    public void Compact(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until, long index, KeyLifetime expired) =>
+        throw new NotSupportedException();
+
+    public void Drop(long index)
+    {
+        foreach (var key in _keys.Keys.Where(key => key.Index == index).ToList()) _keys.Remove(key);
+    }
 
     public void Delete()
     {

@@ -20,6 +20,9 @@ internal sealed record ReplicaKeyScan(ReadOnlyMemory<byte> From, ReadOnlyMemory<
 
     /// <summary>Also requests the keys whose values have expired since this Unix time, in milliseconds; null for none.</summary>
     public long? ExpiredSince { get; init; }
+
+    /// <summary>The ID of a <see cref="FieldIndex"/>, whose entries take the place of keys in the bounds and the response; or 0.</summary>
+    public long Index { get; init; }
 }
 
 /// <summary>
@@ -32,6 +35,12 @@ internal sealed record ReplicaKeys(ImmutableArray<ReadOnlyMemory<byte>> Keys, bo
 {
     /// <summary>The tokens whose rows the node has lost. The page does not count toward their partitions' quorums.</summary>
     public ImmutableArray<LostTokens> Lost { get; init; } = [];
+
+    /// <summary>For a field index, all keys whose terms are <see cref="TermKind.Unknown"/>, whatever the requested range is.</summary>
+    public ImmutableArray<ReadOnlyMemory<byte>> Unsorted { get; init; } = [];
+
+    /// <summary>True if <see cref="Unsorted"/> is empty because those keys exceed the limits of a page.</summary>
+    public bool HasTooManyUnsorted { get; init; }
 }
 
 /// <summary>An inclusive range of tokens for which a <see cref="ReplicaKeys"/> page may be incomplete.</summary>

@@ -83,6 +83,7 @@ internal sealed class StorageActor : ActorBase, IStorePort
         _replica = new StoreReplica(this, _engine, merge, environment.Time, environment.KeepsLeaves, !_keyIndexes.IsEmpty, cache, _stores)
         {
             Hints = hints,
+            Keys = _keyIndexes.ElementAtOrDefault(index),
             Gate = environment.Gate,
             Space = environment.Gate?.Space,
             Changes = environment.Changes,

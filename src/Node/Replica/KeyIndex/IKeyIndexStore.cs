@@ -2,8 +2,8 @@ namespace AkkaKv.Node;
 
 /// <summary>The sorted, durable keys of a <see cref="KeyIndex"/>: an LSM store in production, and memory in the simulation.</summary>
 /// <remarks>
-/// <see cref="Scan"/> and <see cref="IsSparse"/> may be called at any time, from any thread. The other calls are serialized. All calls may
-/// block on the disk, and throw if it fails.
+/// <see cref="Scan"/>, <see cref="SizeOf"/> and <see cref="IsSparse"/> may be called at any time, from any thread. The other calls are
+/// serialized. All calls may block on the disk, and throw if it fails. Each <see cref="KeyChange.Index"/> has its own range of entries.
 /// </remarks>
 internal interface IKeyIndexStore
 {
@@ -38,15 +38,21 @@ internal interface IKeyIndexStore
     /// The entries in [from, until), in ascending order. An empty bound means unbounded. The memory of each key is valid only until the
     /// next one is requested.
     /// </summary>
-    IEnumerable<KeyChange> Scan(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until);
+    IEnumerable<KeyChange> Scan(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until, long index = KeyChange.KeyOrder);
 
-    KeyLifetime LifetimeOf(ReadOnlySpan<byte> key);
+    KeyLifetime LifetimeOf(ReadOnlySpan<byte> key, long index);
+
+    /// <summary>Estimates the size of a range on disk, without reading it; 0 if the store is closed.</summary>
+    long SizeOf(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until, long index = KeyChange.KeyOrder);
 
     /// <summary>True if scanning [from, until), whose needed entries have the given size, mostly reads others.</summary>
-    bool IsSparse(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until, long liveBytes);
+    bool IsSparse(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until, long index, long liveBytes);
 
     /// <summary>Discards the removed entries in a sparse range, and those up to a lifetime, so that scans no longer read them.</summary>
-    void Compact(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until, KeyLifetime expired);
+    void Compact(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until, long index, KeyLifetime expired);
+
+    /// <summary>Removes all entries of a field index, and frees their space in the background. Durable on return.</summary>
+    void Drop(long index);
 
     /// <summary>Frees the space of all removed entries. May be called at any time, from any thread.</summary>
     Task CompactAllAsync() => Task.CompletedTask;

@@ -1,3 +1,5 @@
+using AkkaKv.Protocol;
+
 namespace AkkaKv.Node;
 
 /// <summary>The key changes that are durable in a store's commit log, but have not been applied to its key index. Thread-safe.</summary>
@@ -44,9 +46,31 @@ internal sealed class KeyBacklog
         }
     }
 
+    /// <summary>The current additions within the ranges of some scans.</summary>
+    public List<KeyChange> AddedIn(ReplicaKeyScan[] scans)
+    {
+        List<KeyChange> added = [];
+        foreach (var change in Snapshot().Changes)
+        {
+            if (change.IsAdded && IsInAny(scans, change)) added.Add(change);
+        }
+
+        return added;
+    }
+
     /// <summary>The current changes in order, and the sequence number that they reach.</summary>
     public (IEnumerable<KeyChange> Changes, ulong Through) Snapshot()
     {
         lock (_gate) return (_notes.ToArray().SelectMany(note => KeyChanges.Read(note.Changes)), _through);
+    }
+
+    private static bool IsInAny(ReplicaKeyScan[] scans, KeyChange change)
+    {
+        foreach (var scan in scans)
+        {
+            if (change.Index == scan.Index && new KeyBounds(scan.From, scan.Until).Contains(change.Key)) return true;
+        }
+
+        return false;
     }
 }

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using AkkaKv.Protocol;
 using AkkaKv.Storage;
@@ -21,8 +23,8 @@ internal enum MaintenanceResult
 }
 
 /// <summary>
-/// The keys of one store in byte order, derived from its rows. It has no thread or clock: <see cref="KeyIndexWorker"/> or the simulation
-/// calls <see cref="Apply"/> and <see cref="Maintain"/>.
+/// The keys of one store in byte order, and in the order of each indexed field, derived from its rows. It has no thread or clock:
+/// <see cref="KeyIndexWorker"/> or the simulation calls <see cref="Apply"/> and <see cref="Maintain"/>.
 /// </summary>
 /// <remarks>
 /// <para><b>Invariant.</b> Once the build is complete, every indexed record (<see cref="RecordOutline"/>) that is visible in the store has
@@ -36,6 +38,8 @@ internal enum MaintenanceResult
 /// with another stamp, such as a copy from before a load, is deleted and built again.</para>
 /// <para><b>Expiry.</b> An entry lives at least as long as its record's values (<see cref="KeyLifetime"/>). Listings skip the entries that
 /// have expired, and a range that has mostly such entries loses them. If the clock then goes back, the index is built again.</para>
+/// <para><b>Fields.</b> All of this also applies to a record's <see cref="FieldEntries"/>. The build of a field index begins only when all
+/// further batches note its changes (<see cref="Declare"/>), so each row is covered by the build or by a note.</para>
 /// <para><b>Failures</b> never reach the store. While the index cannot be written, listings use it together with the backlog. It is built
 /// again only if it is corrupt, or if the backlog outgrows <see cref="BacklogLimitBytes"/>.</para>
 /// <para>Thread-safe. All writes to the index hold one lock for a bounded step; <see cref="Take"/> and <see cref="Read"/> never take it.
@@ -66,6 +70,7 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
     private volatile Exception? _failure;
     private volatile SparseRange? _sparse;
     private volatile Func<ISnapshot>? _takeSnapshot;
+    private volatile FieldIndex[] _declared = [];
 
     /// <summary>Raised on any thread when <see cref="Apply"/> or <see cref="Maintain"/> has new work. Handlers must not block.</summary>
     public event Action? WorkArrived;
@@ -84,6 +89,15 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
     /// <summary>The size of the changes that are retained in memory while the index cannot be written.</summary>
     public long BacklogLimitBytes { get; init; } = 16 * 1024 * 1024;
 
+    /// <summary>The size of the changes at which the store's commits wait for the index. Values with many terms can outpace it.</summary>
+    public long BacklogStallBytes { get; init; } = 32 * 1024 * 1024;
+
+    /// <summary>The field indexes of the latest <see cref="Declare"/>.</summary>
+    public ImmutableArray<FieldIndex> Declared => ImmutableCollectionsMarshal.AsImmutableArray(_declared);
+
+    /// <summary>True until the keys and all declared fields can be read.</summary>
+    public bool IsBuilding => _state is not { IsBuilding: false };
+
     /// <summary>The size of the changes that wait for <see cref="Apply"/>.</summary>
     public long BacklogBytes => _backlog.Bytes;
 
@@ -96,6 +110,20 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
     public KeyIndexStatus Status =>
         new(_state?.Progress ?? 0, _state is { BuildFrom: null } ? null : _buildReason, _failure?.GetBaseException().Message);
 
+    public FieldIndexStatus StatusOf(long index) =>
+        _state?.FieldOf(index) is { } field ? FieldIndexStatus.Of(field, entries) : new FieldIndexStatus(0, 0);
+
+    /// <summary>
+    /// Sets the field indexes. REQUIRES: each batch that is not visible yet notes its changes to all of them. Never blocks. Call it before
+    /// <see cref="Start"/> too, which drops the others.
+    /// </summary>
+    public void Declare(ImmutableArray<FieldIndex> indexes)
+    {
+        if (indexes == Declared) return;
+        _declared = ImmutableCollectionsMarshal.AsArray(indexes)!;
+        WorkArrived?.Invoke();
+    }
+
     /// <summary>Connects the index to its opened store, and runs a first step, which completes the index of a small store.</summary>
     public void Start(Func<ISnapshot> takeSnapshot)
     {
@@ -106,10 +134,12 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
     /// <summary>Called during recovery: the key changes up to this sequence number will not be delivered.</summary>
     public void Skip(ulong sequence) => _backlog.Discard(sequence);
 
-    /// <summary>Queues the encoded <see cref="KeyChanges"/> of a batch that is durable but not yet visible. Never blocks on I/O.</summary>
+    /// <summary>Queues the encoded <see cref="KeyChanges"/> of a batch that is durable but not yet visible.</summary>
+    /// <remarks>Blocks on I/O only at <see cref="BacklogStallBytes"/>.</remarks>
     public void Take(ulong lastSequence, ReadOnlySpan<byte> changes)
     {
         if (_backlog.Add(lastSequence, changes)) WorkArrived?.Invoke();
+        if (_backlog.Bytes >= BacklogStallBytes && _takeSnapshot is not null) Keep();
     }
 
     /// <summary>Makes all changes so far durable, because their commit log is about to be discarded.</summary>
@@ -154,6 +184,8 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
         lock (_writeLock) _loads.Add(load);
         try
         {
+            if (!TryWriteBulk(() => RebuildUncollected(keys, load))) return load;
+
             // Each batch releases the lock, so that a large load does not delay a flush or a range drop.
             foreach (var batch in keys.Batches)
             {
@@ -171,10 +203,14 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
     }
 
     /// <summary>Reads a page. Returns null if the index is incomplete or unavailable. Reads from disk on the calling thread.</summary>
-    public KeyIndexPage? Read(ReplicaKeyScan scan)
+    public KeyIndexPage? Read(ReplicaKeyScan scan) => ReadAll([scan])?[0];
+
+    /// <summary>Reads several pages of one <see cref="ReplicaKeyScan.Index"/>, one after the other.</summary>
+    public KeyIndexPage[]? ReadAll(ReplicaKeyScan[] scans)
     {
         var generation = _generation;
-        if (_state is not { BuildFrom: null } state) return null;
+        var index = scans[0].Index;
+        if (_state is not { } state || !state.IsComplete(index)) return null;
         if (HasClockGoneBack(state))
         {
             WorkArrived?.Invoke();
@@ -184,17 +220,9 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
         try
         {
             // Changes move from the backlog to the entries, so reading in that order misses none.
-            var (changes, _) = _backlog.Snapshot();
-            var reader = new LiveKeyReader(VerifiedTime(), Steps.SkipLimit) { ExpiredSince = scan.ExpiredSince, IsWatched = IsWatched };
-            var page = reader.Read(entries.Scan(scan.From, scan.Until), scan);
-            var end = page.EndIn(scan);
-            if (entries.IsSparse(scan.From.Span, end.Span, reader.RetainedBytes))
-            {
-                _sparse = new SparseRange(scan.From.ToArray(), end.ToArray(), reader.Removable);
-                WorkArrived?.Invoke();
-            }
-
-            return generation == _generation ? page.With(changes.Where(reader.IsLive).Select(change => change.Key), scan) : null;
+            var added = _backlog.AddedIn(scans);
+            var pages = Array.ConvertAll(scans, scan => ReadPage(scan, added));
+            return generation == _generation && _state?.IsComplete(index) == true ? pages : null;
         }
         catch (ObjectDisposedException)
         {
@@ -246,6 +274,52 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
             Suspend();
             entries.Close();
         }
+    }
+
+    private KeyIndexPage ReadPage(ReplicaKeyScan scan, List<KeyChange> added)
+    {
+        var reader = new LiveKeyReader(VerifiedTime(), Steps.SkipLimit) { ExpiredSince = scan.ExpiredSince, IsWatched = IsWatched };
+        var page = reader.Read(entries.Scan(scan.From, scan.Until, scan.Index), scan);
+        var end = page.EndIn(scan);
+        if (entries.IsSparse(scan.From.Span, end.Span, scan.Index, reader.RetainedBytes))
+        {
+            _sparse = new SparseRange(scan.From.ToArray(), end.ToArray(), scan.Index, reader.Removable);
+            WorkArrived?.Invoke();
+        }
+
+        return page.With(added.Where(reader.IsLive).Select(change => change.Key), scan);
+    }
+
+    /// <summary>Only a build after the load can find the entries of a field index that was declared while they were collected.</summary>
+    private void RebuildUncollected(BulkKeys keys, PendingLoad load)
+    {
+        var missed = _state!.Fields.RemoveAll(field => keys.Indexes.Contains(field.Index));
+        if (missed.IsEmpty) return;
+        load.IsIndexed = false;
+        Commit([], _state.Rebuilding(missed));
+    }
+
+    /// <summary>Drops the field indexes that are no longer declared, and begins to build the new ones. False if there are none.</summary>
+    private bool TryAdoptDeclarations()
+    {
+        var declared = Declared;
+        var dropped = _state!.Fields.RemoveAll(field => declared.Contains(field.Index));
+        if (!dropped.IsEmpty)
+        {
+            // An interrupted drop must not leave an index that appears complete.
+            Commit([], _state.Rebuilding(dropped));
+            foreach (var field in dropped) entries.Drop(field.Id);
+            Commit([], _state with { Fields = _state.Fields.RemoveAll(field => !declared.Contains(field.Index)) });
+        }
+
+        var added = declared.RemoveAll(index => _state.FieldOf(index.Id) is not null);
+        if (added.IsEmpty) return !dropped.IsEmpty;
+
+        // The build needs the keys of all batches that did not note the field, and the rows of the loads in progress.
+        ApplyBacklog();
+        _loads.ForEach(load => load.IsIndexed = false);
+        Commit([], _state with { Fields = _state.Fields.AddRange(added.Select(index => new FieldIndexState(index))) });
+        return true;
     }
 
     private bool TryWriteBulk(Action write)
@@ -402,24 +476,30 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
         // A load that has ended still defers removals until the backlog is applied.
         _loads.RemoveAll(load => load.HasEnded);
         if (!_dropped.IsEmpty || (_loads.Count == 0 && !_state!.Loading.IsEmpty)) ApplyBacklog();
-        var state = _state!;
+        if (_state!.BuildFrom is null && TryAdoptDeclarations()) return MaintenanceResult.Worked;
+        var state = _state;
         if (_sparse is { } sparse)
         {
             _sparse = null;
             if (sparse.Expired.Seconds > state.Expired.Seconds) Commit([], state with { Expired = sparse.Expired });
-            entries.Compact(sparse.From, sparse.Until, sparse.Expired);
+            entries.Compact(sparse.From, sparse.Until, sparse.Index, sparse.Expired);
             return MaintenanceResult.Worked;
         }
 
-        var isBuilding = state.BuildFrom is not null;
-        if (!isBuilding && state.Sweeping.IsEmpty && state.Stale.IsEmpty) return MaintenanceResult.Idle;
-        if (!isBuilding && state.Sweeping.IsEmpty && !startsSweep) return MaintenanceResult.Blocked;
+        var isBuilding = state.IsBuilding;
+        if (!isBuilding && !state.IsSweeping && !Steps.NeedsSweep(state)) return MaintenanceResult.Idle;
+        if (!isBuilding && !state.IsSweeping && !startsSweep) return MaintenanceResult.Blocked;
         if (_isDropping || (isBuilding ? _loads.Exists(load => !load.IsIndexed) : _loads.Count > 0)) return MaintenanceResult.Blocked;
 
         // A note arrives just before its batch becomes visible. Older rows would undo the changes that the index has already applied.
         using var rows = _takeSnapshot!();
         if (rows.Sequence < state.Sequence) return MaintenanceResult.Blocked;
-        var (changes, next) = isBuilding ? Steps.Build(state, rows) : Steps.Sweep(state, rows, entries);
+        var (changes, next) = state switch
+        {
+            { BuildFrom: not null } => Steps.Build(state, rows),
+            { IsBuilding: true } => Steps.BuildField(state, rows, entries),
+            _ => Steps.Sweep(state, rows, entries, VerifiedTime()),
+        };
         Commit(changes, next);
         return MaintenanceResult.Worked;
     }
@@ -427,10 +507,13 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
     /// <summary>Commits changes, except for removals in a range that was being loaded when the previous state was committed.</summary>
     private void Commit(IEnumerable<KeyChange> changes, KeyIndexState next)
     {
+        var known = next;
+        changes = changes.Where(change => change.Index == KeyChange.KeyOrder || known.FieldOf(change.Index) is not null);
+        if (!next.Fields.IsEmpty) next = next.Counting(changes);
         if (_state is { Loading: { IsEmpty: false } loading } && changes.Any(change => !change.IsAdded))
         {
-            var isDeferred = changes.ToLookup(change => !change.IsAdded && loading.Contains(Token.Of(change.Key.Span)));
-            var tokens = isDeferred[true].Select(change => Token.Of(change.Key.Span));
+            var isDeferred = changes.ToLookup(change => !change.IsAdded && loading.Contains(change.Token));
+            var tokens = isDeferred[true].Select(change => change.Token);
             next = next with { Stale = next.Stale.With([.. tokens.Select(token => new TokenRange(token, token))]) };
             changes = isDeferred[false];
         }
@@ -443,11 +526,11 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
     private KeyChange WithSafeExpiry(KeyChange change)
     {
         if (!StoresExpiry()) return change with { Lifetime = KeyLifetime.Forever };
-        var isLoading = _state is { Loading: { IsEmpty: false } loading } && loading.Contains(Token.Of(change.Key.Span));
-        return isLoading ? change with { Lifetime = KeyLifetime.Longer(change.Lifetime, entries.LifetimeOf(change.Key.Span)) } : change;
+        if (_state is not { Loading: { IsEmpty: false } loading } || !loading.Contains(change.Token)) return change;
+        return change with { Lifetime = KeyLifetime.Longer(change.Lifetime, entries.LifetimeOf(change.Key.Span, change.Index)) };
     }
 
-    private sealed record SparseRange(byte[] From, byte[] Until, KeyLifetime Expired);
+    private sealed record SparseRange(byte[] From, byte[] Until, long Index, KeyLifetime Expired);
 
     private sealed class PendingLoad(KeyIndex index, TokenRange tokens) : IDisposable
     {
@@ -457,7 +540,7 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
 
         public bool HasEnded => _hasEnded;
 
-        /// <summary>False if the index was deleted during the load, so that only the build can find the load's keys.</summary>
+        /// <summary>False if only a build after the load can find some of its entries.</summary>
         public bool IsIndexed { get; set; } = true;
 
         public void Dispose()

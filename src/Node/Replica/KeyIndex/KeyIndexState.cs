@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Google.Protobuf;
 using Wire = AkkaKv.Protocol.Wire;
 
@@ -22,10 +23,13 @@ internal sealed record KeyIndexState(ulong StoreId, ulong Sequence)
     /// <summary>The tokens that may have stale entries, which the next sweep removes.</summary>
     public TokenSet Stale { get; init; } = TokenSet.Empty;
 
-    /// <summary>The tokens whose stale entries the current sweep removes; empty if there is no sweep.</summary>
+    /// <summary>The tokens whose stale entries the current sweep removes; empty if it only removes expired ones.</summary>
     public TokenSet Sweeping { get; init; } = TokenSet.Empty;
 
-    /// <summary>The key at which the current sweep continues.</summary>
+    /// <summary>The <see cref="KeyChange.Index"/> that the current sweep has reached.</summary>
+    public long SweptIndex { get; init; }
+
+    /// <summary>The entry at which the current sweep continues.</summary>
     public byte[] SweepFrom { get; init; } = [];
 
     /// <summary>The tokens of the bulk loads in progress, whose entries must not be removed.</summary>
@@ -34,8 +38,47 @@ internal sealed record KeyIndexState(ulong StoreId, ulong Sequence)
     /// <summary>The longest lifetime of any entry that was removed because it had expired.</summary>
     public KeyLifetime Expired { get; init; }
 
+    /// <summary>The field indexes. Changes to any other are ignored.</summary>
+    public ImmutableArray<FieldIndexState> Fields { get; init; } = [];
+
+    public bool IsBuilding => BuildFrom is not null || Fields.Any(state => state.BuildFrom is not null);
+
+    public bool IsSweeping => !Sweeping.IsEmpty || SweptIndex != KeyChange.KeyOrder;
+
     /// <summary>The fraction of the rows that have been indexed. Tokens are uniform, so the build position measures it.</summary>
     public double Progress => BuildFrom is null ? 1 : Math.Min(0.999, RowKey.TokenAt(BuildFrom).Value / (double)ulong.MaxValue);
+
+    public FieldIndexState? FieldOf(long id)
+    {
+        foreach (var field in Fields)
+        {
+            if (field.Id == id) return field;
+        }
+
+        return null;
+    }
+
+    /// <summary>True if a <see cref="KeyChange.Index"/> can be read.</summary>
+    public bool IsComplete(long index) => BuildFrom is null && (index == KeyChange.KeyOrder || FieldOf(index) is { BuildFrom: null });
+
+    /// <summary>Replaces the state of a field index.</summary>
+    public KeyIndexState With(FieldIndexState field) => this with { Fields = Fields.Replace(FieldOf(field.Id)!, field) };
+
+    /// <summary>Restarts the builds of some field indexes.</summary>
+    public KeyIndexState Rebuilding(IEnumerable<FieldIndexState> fields) =>
+        fields.Aggregate(this, (state, field) => state.With(field with { BuildFrom = [] }));
+
+    /// <summary>Counts the expiring entries that some changes add to the field indexes.</summary>
+    public KeyIndexState Counting(IEnumerable<KeyChange> changes)
+    {
+        var state = this;
+        foreach (var (index, count) in changes.Where(change => change.Lifetime.Expires).CountBy(change => change.Index))
+        {
+            if (FieldOf(index) is { } field) state = state.With(field with { Expiring = field.Expiring + count });
+        }
+
+        return state;
+    }
 
     public byte[] Encode() => new Wire.KeyIndexState
     {
@@ -51,6 +94,8 @@ internal sealed record KeyIndexState(ulong StoreId, ulong Sequence)
         Stamp = Stamp,
         NextStamp = NextStamp ?? 0,
         Expired = Expired.Seconds,
+        Fields = { Fields.Select(field => field.ToWire()) },
+        SweptIndex = SweptIndex,
     }.ToByteArray();
 
     /// <exception cref="InvalidDataException">The bytes are invalid, or another release wrote them in an unknown format.</exception>
@@ -77,6 +122,8 @@ internal sealed record KeyIndexState(ulong StoreId, ulong Sequence)
             Stamp = wire.Stamp,
             NextStamp = wire.NextStamp == 0 ? null : wire.NextStamp,
             Expired = new KeyLifetime(wire.Expired),
+            Fields = [.. wire.Fields.Select(FieldIndexState.FromWire)],
+            SweptIndex = wire.SweptIndex,
         };
     }
 }

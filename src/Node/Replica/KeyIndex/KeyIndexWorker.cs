@@ -6,7 +6,7 @@ namespace AkkaKv.Node;
 /// <summary>The thread that applies the backlogs of a node's key indexes, and builds and sweeps them. It sleeps when idle.</summary>
 /// <remarks>
 /// After each maintenance step, the thread rests in proportion to the time that the step took. A sweep uses a quarter of one core and of
-/// one disk request slot. A build also uses the time that clients leave, because the node serves no listings until it ends.
+/// one disk request slot. A build also uses the time that clients leave, because listings or queries wait for it.
 /// </remarks>
 internal sealed class KeyIndexWorker : IDisposable
 {
@@ -119,7 +119,7 @@ internal sealed class KeyIndexWorker : IDisposable
             if (next is null || _retryAt[store] < next) next = _retryAt[store];
         }
 
-        var isUrgent = _indexes.Any(index => !index.Status.IsComplete) && !_indexes.Any(index => index.IsCompactionBehind);
+        var isUrgent = _indexes.Any(index => index.IsBuilding) && !_indexes.Any(index => index.IsCompactionBehind);
         _stepAt = _clock.Elapsed + RestAfter(busy, isUrgent ? _buildShare() : LowestShare);
         return next < _stepAt ? _stepAt : next;
     }

@@ -10,6 +10,9 @@ internal readonly record struct KeyLifetime(uint Seconds)
 
     public static KeyLifetime Forever => new(uint.MaxValue);
 
+    /// <summary>The lifetime of an entry whose value expires, unless another replica has extended it. Only a sweep can tell.</summary>
+    public static KeyLifetime Extensible => new(uint.MaxValue - 1);
+
     public bool IsIndexed => this != None;
 
     public bool Expires => IsIndexed && this != Forever;
@@ -33,4 +36,7 @@ internal readonly record struct KeyLifetime(uint Seconds)
 
     /// <summary>False if the time is unknown.</summary>
     public bool HasEndedBy(long? unixMilliseconds) => Expires && Seconds * 1000L <= unixMilliseconds;
+
+    /// <summary>True if the entry's value may have been dropped.</summary>
+    public bool MayHaveEndedBy(long? unixMilliseconds) => this == Extensible || HasEndedBy(unixMilliseconds);
 }

@@ -21,20 +21,40 @@ internal sealed class KeyScan(ImmutableArray<KeyIndex> indexes, IEnumerable<Lost
     public ReplicaReply Read()
     {
         if (indexes.IsEmpty) return new ReplicaRefusal(RefusalReason.IndexNotReady, "it has no key index");
-        var pages = new List<KeyIndexPage>(indexes.Length);
+
+        // A write can move a key between the two ranges, so the unknown terms are read both before and after the others.
+        var unknown = scan.Index == KeyChange.KeyOrder ? null : UnknownTerms();
+        ReplicaKeyScan[] scans = unknown is null ? [scan] : [unknown, scan, unknown];
+        var pages = new List<KeyIndexPage[]>(indexes.Length);
         foreach (var index in indexes)
         {
-            if (index.Read(scan) is not { } page)
-                return new ReplicaRefusal(RefusalReason.IndexNotReady, $"its key index {KeyIndexStatus.Of(indexes).Describe()}");
-            pages.Add(page);
+            if (index.ReadAll(scans) is not { } read) return new ReplicaRefusal(RefusalReason.IndexNotReady, WhyNotReady());
+            pages.Add(read);
         }
 
         if (indexes.Sum(index => index.Drops) != _drops)
             return new ReplicaRefusal(RefusalReason.Overloaded, "a range was dropped while its keys were being read");
-        var merged = KeyIndexPage.Merge(pages, scan);
+        var merged = KeyIndexPage.Merge(pages.ConvertAll(read => read[unknown is null ? 0 : 1]), scan);
+        var unsorted = unknown is null ? null : KeyIndexPage.Merge([.. pages.SelectMany(read => new[] { read[0], read[2] })], unknown);
         return new ReplicaKeys([.. merged.Keys], merged.IsEnd)
         {
             Lost = [.. _lost.Ranges.Select(range => new LostTokens(range.First, range.Last))],
+            Unsorted = unsorted is { IsEnd: true } ? [.. unsorted.Keys.Select(IndexEntry.KeyOf)] : [],
+            HasTooManyUnsorted = unsorted is { IsEnd: false },
         };
+    }
+
+    private ReplicaKeyScan UnknownTerms() =>
+        new(IndexEntry.Unknown.From, IndexEntry.Unknown.Until, ReplicaKeyScan.MaximumKeys, ReplicaKeyScan.MaximumBytes)
+        {
+            Index = scan.Index,
+        };
+
+    private string WhyNotReady()
+    {
+        var keys = KeyIndexStatus.Of(indexes);
+        return scan.Index == KeyChange.KeyOrder || keys is { IsComplete: false } or { Failure: not null }
+            ? $"its key index {keys.Describe()}"
+            : $"its part {(keys with { Progress = FieldIndexStatus.Of(indexes, scan.Index).Progress }).Describe()}";
     }
 }

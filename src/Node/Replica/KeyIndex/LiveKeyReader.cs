@@ -47,7 +47,7 @@ internal sealed class LiveKeyReader(long? now, int skipLimit)
         foreach (var entry in entries)
         {
             var isOld = entry.Lifetime.HasEndedBy(now - RemoveAfterMilliseconds);
-            _hasWatched = _hasWatched || (isOld && IsWatched(entry.Key));
+            _hasWatched = _hasWatched || (isOld && entry.Index == KeyChange.KeyOrder && IsWatched(entry.Key));
             if (isOld && !_hasWatched) _removable = KeyLifetime.Longer(_removable, entry.Lifetime);
             else RetainedBytes += entry.Key.Length + RowOverheadBytes;
 

@@ -6,7 +6,8 @@ namespace AkkaKv.Node;
 /// <summary>Stores a key index in a small leveled <see cref="LsmStore"/>, in a subdirectory of the store that it indexes.</summary>
 /// <remarks>
 /// An entry's row key is the byte 1 followed by the key, and its value is its expiry, if any. The <see cref="KeyIndexState"/> is the last
-/// row, so that ascending keys and the state overlap only the last table of each level.
+/// row, so that ascending keys and the state overlap only the last table of each level. The entries of a field index begin with the byte 0
+/// and its ID instead.
 /// </remarks>
 /// <param name="files">The file system.</param>
 /// <param name="directory">The index's directory (<see cref="DirectoryOf"/>).</param>
@@ -14,7 +15,9 @@ namespace AkkaKv.Node;
 /// <param name="time">The clock.</param>
 internal sealed class LsmKeyIndexStore(IFileSystem files, string directory, StorageOptions options, TimeProvider time) : IKeyIndexStore
 {
+    private const byte FieldPrefix = 0;
     private const byte EntryPrefix = 1;
+    private const int LongestPrefixBytes = 1 + sizeof(long);
     private const string LockName = "LOCK";
     private const string CurrentName = "CURRENT";
 
@@ -114,32 +117,50 @@ internal sealed class LsmKeyIndexStore(IFileSystem files, string directory, Stor
     }
 
     /// <inheritdoc/>
-    public IEnumerable<KeyChange> Scan(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until) =>
-        Engine.ScanTransient(RowKeyOf(from.Span), EndOf(until.Span)).Select(row => new KeyChange(row.Key[1..], Decode(row.Value.Span)));
+    public IEnumerable<KeyChange> Scan(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until, long index = KeyChange.KeyOrder) => Engine
+        .ScanTransient(RowKeyOf(from.Span, index), EndOf(until.Span, index))
+        .Select(row => new KeyChange(row.Key[PrefixBytesOf(index)..], Decode(row.Value.Span)) { Index = index });
 
     /// <inheritdoc/>
-    public KeyLifetime LifetimeOf(ReadOnlySpan<byte> key) => Engine.Get(RowKeyOf(key)) is { } value ? Decode(value.Span) : KeyLifetime.None;
+    public KeyLifetime LifetimeOf(ReadOnlySpan<byte> key, long index) =>
+        Engine.Get(RowKeyOf(key, index)) is { } value ? Decode(value.Span) : KeyLifetime.None;
 
     /// <inheritdoc/>
-    public bool IsSparse(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until, long liveBytes) =>
-        Engine.ApproximateSize(RowKeyOf(from), EndOf(until)) > (4 * liveBytes) + SparseBytes;
+    public long SizeOf(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until, long index = KeyChange.KeyOrder)
+    {
+        try
+        {
+            return Engine.ApproximateSize(RowKeyOf(from, index), EndOf(until, index));
+        }
+        catch (ObjectDisposedException)
+        {
+            return 0;
+        }
+    }
+
+    /// <inheritdoc/>
+    public bool IsSparse(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until, long index, long liveBytes) =>
+        SizeOf(from, until, index) > (4 * liveBytes) + SparseBytes;
 
     /// <summary>
     /// Rewrites the range's live entries and drops its older rows, which makes the engine rewrite only the tables that overlap the range.
     /// </summary>
-    public void Compact(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until, KeyLifetime expired)
+    public void Compact(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> until, long index, KeyLifetime expired)
     {
         var engine = Engine;
         // The tables still include the rows of an earlier drop, so the range may only appear to be sparse.
         if (engine.Statistics.Tables.PendingRangeDrops > 0) return;
-        var live = Scan(from, until).Where(entry => entry.Lifetime.Seconds > expired.Seconds).Take(RewrittenKeysLimit)
+        var live = Scan(from, until, index).Where(entry => entry.Lifetime.Seconds > expired.Seconds).Take(RewrittenKeysLimit)
             .Select(entry => entry with { Key = entry.Key.ToArray() }).ToList();
         if (live.Count == RewrittenKeysLimit) return;
         engine.FlushAsync().GetAwaiter().GetResult();
         var upTo = engine.SyncedSequence;
         if (live.Count > 0) engine.CommitAsync(BatchOf(live)).GetAwaiter().GetResult();
-        engine.DropRangeAsync(RowKeyOf(from.Span), EndOf(until.Span), upTo).GetAwaiter().GetResult();
+        engine.DropRangeAsync(RowKeyOf(from.Span, index), EndOf(until.Span, index), upTo).GetAwaiter().GetResult();
     }
+
+    /// <inheritdoc/>
+    public void Drop(long index) => Engine.DropRangeAsync(RowKeyOf([], index), EndOf([], index)).GetAwaiter().GetResult();
 
     /// <inheritdoc/>
     public Task CompactAllAsync() => _engine is { State.AcceptsCommits: true } engine ? engine.CompactAsync() : Task.CompletedTask;
@@ -174,11 +195,11 @@ internal sealed class LsmKeyIndexStore(IFileSystem files, string directory, Stor
         batch.Clear();
         byte[] buffer = [];
         Span<byte> expiry = stackalloc byte[sizeof(uint)];
-        foreach (var (key, lifetime) in changes)
+        foreach (var change in changes)
         {
-            if (buffer.Length <= key.Length) buffer = RowKeyOf(key.Span);
-            else key.Span.CopyTo(buffer.AsSpan(1));
-            var rowKey = buffer.AsSpan(0, 1 + key.Length);
+            var (key, lifetime) = change;
+            if (buffer.Length < LongestPrefixBytes + key.Length) buffer = new byte[LongestPrefixBytes + key.Length];
+            var rowKey = WriteRowKey(buffer, key.Span, change.Index);
             BinaryPrimitives.WriteUInt32LittleEndian(expiry, lifetime.Seconds);
             if (lifetime.IsIndexed) batch.Put(rowKey, lifetime.Expires ? expiry : []);
             else batch.Delete(rowKey);
@@ -190,7 +211,26 @@ internal sealed class LsmKeyIndexStore(IFileSystem files, string directory, Stor
     private static KeyLifetime Decode(ReadOnlySpan<byte> value) =>
         value.IsEmpty ? KeyLifetime.Forever : new KeyLifetime(BinaryPrimitives.ReadUInt32LittleEndian(value));
 
-    private static byte[] RowKeyOf(ReadOnlySpan<byte> key) => [EntryPrefix, .. key];
+    private static int PrefixBytesOf(long index) => index == KeyChange.KeyOrder ? 1 : LongestPrefixBytes;
 
-    private static byte[] EndOf(ReadOnlySpan<byte> until) => until.IsEmpty ? StateKey : RowKeyOf(until);
+    private static Span<byte> WriteRowKey(Span<byte> buffer, ReadOnlySpan<byte> key, long index)
+    {
+        buffer[0] = index == KeyChange.KeyOrder ? EntryPrefix : FieldPrefix;
+        if (index != KeyChange.KeyOrder) BinaryPrimitives.WriteInt64BigEndian(buffer[1..], index);
+        key.CopyTo(buffer[PrefixBytesOf(index)..]);
+        return buffer[..(PrefixBytesOf(index) + key.Length)];
+    }
+
+    private static byte[] RowKeyOf(ReadOnlySpan<byte> key, long index)
+    {
+        var rowKey = new byte[PrefixBytesOf(index) + key.Length];
+        WriteRowKey(rowKey, key, index);
+        return rowKey;
+    }
+
+    private static byte[] EndOf(ReadOnlySpan<byte> until, long index)
+    {
+        if (!until.IsEmpty) return RowKeyOf(until, index);
+        return index == KeyChange.KeyOrder ? StateKey : RowKeyOf([], index + 1);
+    }
 }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using AkkaKv.Protocol;
 using AkkaKv.Storage;
@@ -36,6 +37,7 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
     private readonly List<(object Caller, ulong Number, ReplicaReply Reply)> _writers = [];
     private readonly LeafDeltas? _leaves = keepsLeaves ? new LeafDeltas() : null;
     private readonly KeyChanges? _keys = keepsKeys ? new KeyChanges() : null;
+    private readonly FieldChanges _fields = new();
     private readonly ArrayBufferWriter<byte> _note = new();
     private long _loadedBytes;
 
@@ -49,6 +51,13 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
 
     /// <summary>True if the changes to the key index may include expiry times.</summary>
     public bool NotesExpiry { get; set; }
+
+    /// <summary>The field indexes whose changes the round notes.</summary>
+    public ImmutableArray<FieldIndex> Indexes
+    {
+        get => _fields.Indexes;
+        set => _fields.Indexes = value;
+    }
 
     /// <inheritdoc cref="LeafDeltas.SelectsSubleaves"/>
     public bool NotesSubleaves
@@ -66,7 +75,13 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
     /// <summary>True if there is nothing to commit and no response to send.</summary>
     public bool IsEmpty => _writers.Count == 0 && Batch.Count == 0;
 
-    public bool IsFull => Batch.ByteSize + _loadedBytes >= LimitBytes;
+    public bool IsFull => Batch.ByteSize + _loadedBytes >= LimitBytes || IsNoteFull;
+
+    /// <summary>True if the round must accept no further write. A value's entries can be much larger than the value.</summary>
+    public bool IsNoteFull => _keys?.Encoded.Length >= LimitBytes;
+
+    /// <summary>True if <see cref="ReplaceUnread"/> cannot be used for a key, because its old entries must be removed.</summary>
+    public bool IsIndexed(ReadOnlySpan<byte> key) => _fields.Covers(key);
 
     /// <summary>True if a write of this round has used the row.</summary>
     public bool Contains(RowId row) => _rows.ContainsKey(row);
@@ -128,6 +143,7 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
         var hasSiblings = decoded is { Siblings.Length: > 1 };
         Batch.Put(row.Key.Span, encoded.Span, ReusedRangesOf(row, encoded, hasSiblings));
         if (hasSiblings) row.SiblingBytes += encoded.Length;
+        NoteFields(row, encoded.Span);
         row.Change(encoded, after, decoded);
         NoteChange(row, before, after);
     }
@@ -135,7 +151,7 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
     /// <summary>Replaces a record that has not been looked up, but whose digest the store has confirmed, with a plain record.</summary>
     public void ReplaceUnread(RoundRow row, RowDigest stored, ReadOnlyMemory<byte> encoded)
     {
-        Invariant.Assert(row.LookupResult is null);
+        Invariant.Assert(row.LookupResult is null && !IsIndexed(row.Id.Key.Span));
         row.IsPublished = true;
         var after = RowDigest.Of(encoded, row.Id.Key.Span);
         Batch.Put(row.Key.Span, encoded.Span);
@@ -149,6 +165,7 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
         Invariant.Assert(row.Exists);
         var before = row.Digest;
         Batch.Delete(row.Key.Span);
+        NoteFields(row, after: []);
         row.Change(null, default, null);
         NoteChange(row, before, default);
     }
@@ -240,6 +257,11 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
         var memory = _buffer.GetMemory(bytes)[..bytes];
         _buffer.Advance(bytes);
         return memory;
+    }
+
+    private void NoteFields(RoundRow row, ReadOnlySpan<byte> after)
+    {
+        if (_keys is not null) _fields.Add(_keys, row.Id.Key.Span, row.Span, after);
     }
 
     private void NoteChange(RoundRow row, RowDigest before, RowDigest after)

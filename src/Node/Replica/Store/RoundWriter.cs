@@ -53,6 +53,9 @@ internal sealed class RoundWriter(
 
     public TransactionRows? TransactionRows { get; set; }
 
+    /// <summary>Knows the field indexes until the store has a ring; null for none.</summary>
+    public KeyIndex? Keys { get; set; }
+
     /// <summary>The members that are short of disk space; null to accept writes until the disk is full.</summary>
     public MemberSpace? Space { get; set; }
 
@@ -69,6 +72,7 @@ internal sealed class RoundWriter(
         round.LogsDeltas = IsEnabled(GatedFeature.SiblingDeltas);
         round.NotesExpiry = IsEnabled(GatedFeature.IndexedExpiry);
         round.NotesSubleaves = IsEnabled(GatedFeature.Subleaves);
+        round.Indexes = fence.Ring?.Document.Indexes ?? Keys?.Declared ?? [];
         while (!round.IsFull && TakeGroup(round))
         {
             LookUpNew(round);
@@ -112,7 +116,8 @@ internal sealed class RoundWriter(
         {
             ref var next = ref group[_toLookUp[i]];
             if (round.TryLoad(next.Row, cache)) continue;
-            if (next.Write.Work.Request is ReplicaStore { OmitsValues: false } store && store.HintFor == default)
+            if (next.Write.Work.Request is ReplicaStore { OmitsValues: false } store && store.HintFor == default
+                && !round.IsIndexed(store.Key.Span))
                 next.Predecessor = StoredDigests.ConfirmPredecessor(engine, next.Row.Key.Span, store);
             if (next.Predecessor is null) _toLookUp[missed++] = _toLookUp[i];
         }
@@ -194,10 +199,10 @@ internal sealed class RoundWriter(
         return false;
     }
 
-    /// <summary>Parks a write until the round has ended if its key has used up its share, so that other keys can pass it.</summary>
+    /// <summary>Parks a write until the round has ended if its note is full, or so that other keys can pass a busy one.</summary>
     private bool DeferIfHot(CommitRound round, in PendingWrite write, RoundRow row)
     {
-        if (row.SiblingBytes < KeyShareBytes) return false;
+        if (row.SiblingBytes < KeyShareBytes && !round.IsNoteFull) return false;
         pending.Park(write);
         round.DeferredRows.Add(write.Row);
         return true;

@@ -136,6 +136,13 @@ internal sealed class StoreReplica
         init => _writer.TransactionRows = value;
     }
 
+    /// <summary>The store's key index, which this replica tells about the field indexes; null for none.</summary>
+    public KeyIndex? Keys
+    {
+        get => _writer.Keys;
+        init => _writer.Keys = value;
+    }
+
     /// <inheritdoc cref="RoundWriter.Space"/>
     public MemberSpace? Space
     {
@@ -559,7 +566,10 @@ internal sealed class StoreReplica
     /// <summary>Reports the oldest ring that any write which is not yet durable, or any future write, is checked against.</summary>
     private void ReportRing()
     {
-        if (!_isCommitting && _fence.Ring is { } ring) OnRingApplied?.Invoke(_next.IsEmpty ? ring.Epoch : _next.RingEpoch);
+        if (_isCommitting || _fence.Ring is not { } ring) return;
+        var oldest = _next.IsEmpty ? ring.Epoch : _next.RingEpoch;
+        if (oldest == ring.Epoch) Keys?.Declare(ring.Document.Indexes);
+        OnRingApplied?.Invoke(oldest);
     }
 
     /// <summary>Starts a range drop or an ingestion, or queues it until all applied writes are durable.</summary>

@@ -159,6 +159,12 @@ internal sealed class Coordinator : IRegisterPort
             return;
         }
 
+        if (request is QueryIndex unknown && QueryOperation.IndexOf(Ring, unknown) is null)
+        {
+            _port.Reply(ticket, unknown.UnknownIndex);
+            return;
+        }
+
         Operation operation = request switch
         {
             ClientRequest strong when Ring.Conflicts.IsStrong(strong.Key.Span) => new StrongOperation(this, ticket, Ring, deadline, strong),
@@ -167,6 +173,8 @@ internal sealed class Coordinator : IRegisterPort
                 new RetryLookupOperation(this, ticket, Ring, deadline, retry),
             WriteRequest write => Operations.Writes.Take().Reset(ticket, Ring, deadline, write),
             ListKeys list => new ListOperation(this, ticket, Ring, deadline, list),
+            QueryIndex query when QueryOperation.IndexOf(Ring, query) is { } index =>
+                new QueryOperation(this, ticket, Ring, deadline, query, index),
             ReadKeys keys => Operations.VectorReads.Take().Reset(ticket, Ring, deadline, keys),
             StepVector steps => new StepVectorOperation(this, ticket, Ring, deadline, steps),
             AgreedRead read => new AgreedReadOperation(this, ticket, Ring, deadline, read),

@@ -36,7 +36,7 @@ internal sealed class TableLoad(IngestionTarget target, TokenRange range, long r
     /// <summary>Subleaves can become finer before the commit, so their changes are kept at the finest resolution.</summary>
     private readonly int _subleafBits = target.Leaves?.SubleafCount > 0 ? TreeQuery.MaximumSubleafBits : 0;
 
-    private readonly BulkKeys _keys = new();
+    private readonly BulkKeys _keys = new() { Indexes = target.Keys?.Declared ?? [] };
     private IIngestion? _ingestion;
     private bool _isUnavailable;
     private byte[]? _firstAddedKey;
@@ -116,7 +116,7 @@ internal sealed class TableLoad(IngestionTarget target, TokenRange range, long r
         var outcome = _ingestion!.Add(rowKey, record);
         if (outcome != IngestionOutcome.Added) return outcome == IngestionOutcome.Unchanged;
         _firstAddedKey ??= rowKey.ToArray();
-        if (lifetime.IsIndexed) _keys.Add(rowKey, lifetime);
+        if (lifetime.IsIndexed) _keys.Add(rowKey, lifetime, record);
         ToggleInLeaves(rowKey, hash);
         return true;
     }
@@ -129,7 +129,7 @@ internal sealed class TableLoad(IngestionTarget target, TokenRange range, long r
         {
             var request = new IngestRequest(ingestion, _tokens, _purgeNumber, _purgesAtStart)
             {
-                Keys = merges.IsCopy ? [] : _keys.Batches.SelectMany(KeyChanges.Read).Select(change => change.Key),
+                Keys = merges.IsCopy ? [] : _keys.Keys,
             };
             await SendAsync(request, cancellation).ConfigureAwait(false);
             foreach (var row in ingestion.ReadShadowedRows())

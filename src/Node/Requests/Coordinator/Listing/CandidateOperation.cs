@@ -46,7 +46,7 @@ internal sealed class CandidateOperation(Coordinator coordinator, ulong ticket, 
 
     private void TryComplete()
     {
-        if (_index.IsComplete) RespondAndEnd(new CandidatePage(_index.Candidates(), Next()));
+        if (_index.IsComplete) RespondAndEnd(new CandidatePage(_index.Candidates().ConvertAll(found => found.Key), Next()));
         else if (_index.Failure is { } failure) RespondAndEnd(failure);
     }
 }

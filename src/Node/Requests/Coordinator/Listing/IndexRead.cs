@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -29,6 +30,7 @@ internal sealed class IndexRead
     private readonly Dictionary<ReplicaId, string> _withoutIndex = [];
 
     private int _groupsWithoutQuorum;
+    private int _pending;
 
     /// <summary>The last key that all pages cover; null if they all reach the end of the range.</summary>
     private ReadOnlyMemory<byte>? _completeTo;
@@ -44,7 +46,21 @@ internal sealed class IndexRead
     /// <inheritdoc cref="ReplicaKeyScan.ExpiredSince"/>
     public long? ExpiredSince { get; init; }
 
+    /// <summary>The field index whose entries are read; null to read keys.</summary>
+    public FieldIndex? Field { get; init; }
+
+    /// <summary>True to read the nodes that can respond even if they form no quorum.</summary>
+    public bool AllowsIncomplete { get; init; }
+
     public bool IsComplete => _groupsWithoutQuorum == 0;
+
+    /// <summary>True while some node may still respond.</summary>
+    public bool IsWaiting => _pending > 0;
+
+    public bool HasPages => _pages.Count > 0;
+
+    /// <inheritdoc cref="ReplicaKeys.HasTooManyUnsorted"/>
+    public bool HasTooManyUnsorted => _pages.Exists(response => response.Page.HasTooManyUnsorted);
 
     /// <summary>Set once some partition can no longer reach its quorum.</summary>
     public RequestFailure? Failure { get; private set; }
@@ -66,13 +82,17 @@ internal sealed class IndexRead
             Exclude(node);
         }
 
-        if (Failure is not null) return;
+        if (Failure is not null && !AllowsIncomplete) return;
         foreach (var node in _quorums.Nodes.Where(environment.HasKeyIndex))
+        {
+            _pending++;
             _coordinator.Send(_operation, node, RequestFor(node, range, wantedKeys));
+        }
     }
 
     public void OnResponse(ReplicaId from, ReplicaReply reply)
     {
+        _pending--;
         if (reply is not ReplicaKeys page || page is { IsEnd: false, Keys.IsEmpty: true })
         {
             if (reply is ReplicaRefusal { Reason: RefusalReason.IndexNotReady } refusal)
@@ -90,35 +110,48 @@ internal sealed class IndexRead
         }
     }
 
-    /// <summary>The distinct keys before <see cref="Next"/>, in byte order. Some may be deleted or expired.</summary>
-    public List<ReadOnlyMemory<byte>> Candidates(bool includesHidden = false)
-    {
-        Invariant.Assert(IsComplete);
-        var heads = new PriorityQueue<(int Page, int Position), ReadOnlyMemory<byte>>(KeyComparer.Instance);
-        for (var page = 0; page < _pages.Count; page++) Enqueue(page, 0);
-        var keys = new List<ReadOnlyMemory<byte>>();
-        while (heads.TryDequeue(out var head, out var key) && (_completeTo is not { } last || KeyBounds.Compare(key, last) <= 0))
-        {
-            Enqueue(head.Page, head.Position + 1);
-            if (keys.Count > 0 && keys[^1].Span.SequenceEqual(key.Span)) continue;
-            if (!includesHidden && ReservedKeys.IsInternal(key.Span)) continue;
-            // An index also has fallback copies and keys of partitions that have moved away. Only the owners' keys can be found.
-            if (Ring.OwnerIdsOf(Ring.PartitionOf(Token.Of(key.Span))).Contains(_pages[head.Page].Node)) keys.Add(key);
-        }
+    /// <summary>The distinct entries before <see cref="Next"/>, in byte order. Some may be stale, deleted or expired.</summary>
+    public List<Candidate> Candidates(bool includesHidden = false) =>
+        Merge(page => page.Keys, _completeTo, Field is null ? key => key : IndexEntry.KeyOf, includesHidden);
 
-        return keys;
-
-        void Enqueue(int page, int position)
-        {
-            if (position < _pages[page].Page.Keys.Length) heads.Enqueue((page, position), _pages[page].Page.Keys[position]);
-        }
-    }
+    /// <summary>The distinct <see cref="ReplicaKeys.Unsorted"/> keys.</summary>
+    public List<Candidate> Unsorted() => Merge(page => page.Unsorted, last: null, key => key, includesHidden: false);
 
     public RequestTimeout TimedOut()
     {
         var weakest = Enumerable.Range(0, _counted.Length).MaxBy(group => _quorums.Groups[group].Group.Required - _counted[group]);
         var (_, requirement, owners) = _quorums.Groups[weakest];
         return requirement.TimedOut(new GroupCount(owners, _counted[weakest]));
+    }
+
+    private List<Candidate> Merge(
+        Func<ReplicaKeys, ImmutableArray<ReadOnlyMemory<byte>>> entriesOf, ReadOnlyMemory<byte>? last,
+        Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> keyOf, bool includesHidden)
+    {
+        Invariant.Assert(IsComplete || AllowsIncomplete);
+        var heads = new PriorityQueue<(int Page, int Position), ReadOnlyMemory<byte>>(KeyComparer.Instance);
+        for (var page = 0; page < _pages.Count; page++) Enqueue(page, 0);
+        var candidates = new List<Candidate>();
+        while (heads.TryDequeue(out var head, out var entry) && (last is null || KeyBounds.Compare(entry, last.Value) <= 0))
+        {
+            Enqueue(head.Page, head.Position + 1);
+            var isRepeated = candidates.Count > 0 && candidates[^1].Position.Span.SequenceEqual(entry.Span);
+            var (node, key) = (_pages[head.Page].Node, keyOf(entry));
+            if ((isRepeated && Field is null) || (!includesHidden && ReservedKeys.IsInternal(key.Span))) continue;
+
+            // An index also has fallback copies and keys of partitions that have moved away. Only the owners' keys can be found.
+            if (!Ring.OwnerIdsOf(Ring.PartitionOf(Token.Of(key.Span))).Contains(node)) continue;
+            if (!isRepeated) candidates.Add(new Candidate(key, entry) { ListedBy = Field is null ? null : [] });
+            candidates[^1].ListedBy?.Add(node);
+        }
+
+        return candidates;
+
+        void Enqueue(int page, int position)
+        {
+            var entries = entriesOf(_pages[page].Page);
+            if (position < entries.Length) heads.Enqueue((page, position), entries[position]);
+        }
     }
 
     /// <summary>
@@ -134,6 +167,7 @@ internal sealed class IndexRead
         return new ReplicaKeyScan(range.From, range.Until, Math.Min(keys, ReplicaKeyScan.MaximumKeys), bytes)
         {
             ExpiredSince = ExpiredSince,
+            Index = Field?.Id ?? KeyChange.KeyOrder,
         };
     }
 
@@ -165,7 +199,7 @@ internal sealed class IndexRead
         if (Failure is not null || available >= group.Required) return;
         var reasons = group.Owners.Where(_withoutIndex.ContainsKey).Select(owner => _withoutIndex[owner]).ToList();
         Failure = available + reasons.Count >= group.Required
-            ? new IndexNotReady(string.Join(", and ", reasons))
+            ? new IndexNotReady(string.Join(", and ", reasons)) { Index = Field?.Name }
             : requirement.NotEnough(new GroupCount(group, available + reasons.Count));
     }
 }

@@ -19,7 +19,6 @@ internal abstract class IndexedOperation : Operation
     /// <summary>A page that has rows ends after this time, because the client sees nothing until then.</summary>
     private const long FillMilliseconds = 1_000;
 
-    private readonly Consistency _level;
     private readonly long _beganAt;
     private bool _hasProgress;
 
@@ -30,9 +29,14 @@ internal abstract class IndexedOperation : Operation
     /// <summary>The cursor after the last candidate of the current round.</summary>
     private ReadOnlyMemory<byte> _roundEnd;
 
+    /// <summary>Set while <see cref="_reads"/> only prepares the round of these responses.</summary>
+    private IndexRead? _prepared;
+
     protected IndexedOperation(
         Coordinator coordinator, ulong ticket, Ring ring, long deadline, Consistency level, PageDraft page, ReadOnlyMemory<byte> cursor)
-        : base(coordinator, ticket, ring, deadline) => (_level, Page, Cursor, _beganAt) = (level, page, cursor, coordinator.Now);
+        : base(coordinator, ticket, ring, deadline) => (Level, Page, Cursor, _beganAt) = (level, page, cursor, coordinator.Now);
+
+    protected Consistency Level { get; }
 
     protected PageDraft Page { get; }
 
@@ -46,7 +50,8 @@ internal abstract class IndexedOperation : Operation
     protected abstract KeyBounds Range { get; }
 
     /// <summary>How many keys of <see cref="Range"/> the next round should cover.</summary>
-    protected abstract int WantedKeys { get; }
+    /// <remarks>Another round is needed mostly because candidates had no value, so each asks for four times as many.</remarks>
+    protected virtual int WantedKeys => Math.Min(Page.RemainingRows << (2 * Rounds), PageDraft.CandidateLimit);
 
     protected sealed override TokenRange Tokens => new(default, new Token(ulong.MaxValue));
 
@@ -58,7 +63,7 @@ internal abstract class IndexedOperation : Operation
 
     protected bool IsReadingIndex => _index is not null;
 
-    private bool HasProgress => _hasProgress || _reads is { Resolved: > 0 };
+    private bool HasProgress => _hasProgress || (_prepared is null && _reads is { Resolved: > 0 });
 
     private bool IsTimeUp => Elapsed >= 0.5 || (!Page.IsEmpty && Coordinator.Now - _beganAt >= FillMilliseconds);
 
@@ -70,7 +75,7 @@ internal abstract class IndexedOperation : Operation
             return;
         }
 
-        _index = new IndexRead(Coordinator, this, Coordinator.IndexQuorumsOf(Ring, _level));
+        _index = NewIndexRead(Coordinator.IndexQuorumsOf(Ring, Level));
         _index.Begin(Range, WantedKeys);
         Advance();
     }
@@ -84,8 +89,14 @@ internal abstract class IndexedOperation : Operation
 
     public override void OnTick()
     {
-        if (HasProgress && IsTimeUp) Stop(failure: null);
-        else _reads?.HedgeIfSlow();
+        if (HasProgress && IsTimeUp)
+        {
+            Stop(failure: null);
+            return;
+        }
+
+        _reads?.OnTick();
+        Advance();
     }
 
     public sealed override ClientReply TimedOut() => _index?.TimedOut() ?? _reads!.TimedOut();
@@ -96,16 +107,29 @@ internal abstract class IndexedOperation : Operation
         Begin();
     }
 
-    /// <summary>The candidates from <see cref="Cursor"/> on, in the order of the listing; null if the index cannot serve it.</summary>
-    protected abstract IReadOnlyList<ReadOnlyMemory<byte>>? CandidatesOf(IndexRead index);
+    protected virtual IndexRead NewIndexRead(IndexQuorums quorums) => new(Coordinator, this, quorums);
 
-    /// <summary>The cursor that continues the listing with a key.</summary>
-    protected abstract ReadOnlyMemory<byte> CursorAt(ReadOnlyMemory<byte> key);
+    /// <summary>True once the round can continue with the responses so far.</summary>
+    protected virtual bool Suffices(IndexRead index) => index.IsComplete;
+
+    protected virtual RequestFailure? FailureOf(IndexRead index) => index.Failure;
+
+    /// <summary>Reads that must end before <see cref="RoundOf"/> is called; null for none.</summary>
+    protected virtual CandidateReads? Prepare(IndexRead index) => null;
+
+    /// <summary>The candidates from <see cref="Cursor"/> on; null if the index cannot serve the listing.</summary>
+    protected abstract CandidateRound? RoundOf(IndexRead index);
+
+    protected virtual CandidateReads ReadsOf(IReadOnlyList<Candidate> candidates) => new(Coordinator, this, Ring, Level, candidates, Page);
 
     protected abstract ClientReply Response(ImmutableArray<ScanRow> rows, ReadOnlyMemory<byte> cursor);
 
     /// <summary>Ends an operation that has made no progress. The failure is null if the subclass itself gave up.</summary>
-    protected abstract void GiveUp(RequestFailure? failure);
+    protected virtual void GiveUp(RequestFailure? failure)
+    {
+        Invariant.Assert(failure is not null);
+        RespondAndEnd(failure);
+    }
 
     /// <summary>Responds with the rows so far, or gives up if there has been no progress.</summary>
     protected void Stop(RequestFailure? failure)
@@ -115,23 +139,30 @@ internal abstract class IndexedOperation : Operation
         else ListedIntents.Respond(Coordinator, this, Page.ToRows(), Page.OmitsValues, rows => Response(rows, Cursor), ReturnsHeads);
     }
 
-    private void Advance()
+    /// <summary>Takes the steps that the responses so far allow.</summary>
+    protected void Advance()
     {
-        if (_index is { IsComplete: true } index)
+        if (_index is { } index && FailureOf(index) is null && Suffices(index))
         {
             Coordinator.CancelRequests(this);
-            if (CandidatesOf(index) is not { } candidates)
+            (_index, _prepared, _reads) = (null, index, Prepare(index));
+            _reads?.Begin();
+        }
+
+        if (_prepared is { } prepared && _reads is null or { IsDone: true })
+        {
+            Coordinator.CancelRequests(this);
+            if (RoundOf(prepared) is not { } round)
             {
                 Stop(failure: null);
                 return;
             }
 
-            (_index, _roundEnd) = (null, index.Next);
-            _reads = new CandidateReads(Coordinator, this, Ring, _level, candidates, Page);
+            (_prepared, _roundEnd, _reads) = (null, round.End, ReadsOf(round.Candidates));
             _reads.Begin();
         }
 
-        if ((_index?.Failure ?? _reads?.Failure) is { } failure)
+        if ((_index is null ? _reads?.Failure : FailureOf(_index)) is { } failure)
         {
             Stop(failure);
         }
@@ -148,8 +179,9 @@ internal abstract class IndexedOperation : Operation
     private void EndRound()
     {
         Coordinator.CancelRequests(this);
-        if (_reads is { Resolved: > 0 } or { NextKey: null })
-            (Cursor, _hasProgress) = (_reads.NextKey is { } next ? CursorAt(next) : _roundEnd, true);
-        (_index, _reads) = (null, null);
+        if (_prepared is null && _reads is { Resolved: > 0 } or { Next: null })
+            (Cursor, _hasProgress) = (_reads.Next?.Position ?? _roundEnd, true);
+        _reads?.Abandon();
+        (_index, _prepared, _reads) = (null, null, null);
     }
 }

@@ -31,15 +31,15 @@ internal sealed class IndexedScanOperation(Coordinator coordinator, ulong ticket
         else base.OnTick();
     }
 
-    protected override IReadOnlyList<ReadOnlyMemory<byte>>? CandidatesOf(IndexRead index)
+    protected override CandidateRound? RoundOf(IndexRead index)
     {
         if (!index.Next.IsEmpty) return null;
-        var rowKeys = index.Candidates().Select(CursorAt).Where(rowKey => KeyBounds.Compare(rowKey, Cursor) >= 0).ToList();
-        rowKeys.Sort(KeyBounds.Compare);
-        return rowKeys.ConvertAll(RowKey.KeyOf);
+        var inTokenOrder = index.Candidates()
+            .Select(candidate => candidate with { Position = RowKey.Of(candidate.Key.Span) })
+            .Where(candidate => KeyBounds.Compare(candidate.Position, Cursor) >= 0)
+            .OrderBy(candidate => candidate.Position, KeyComparer.Instance);
+        return new CandidateRound([.. inTokenOrder], End: default);
     }
-
-    protected override ReadOnlyMemory<byte> CursorAt(ReadOnlyMemory<byte> key) => RowKey.Of(key.Span);
 
     protected override ClientReply Response(ImmutableArray<ScanRow> rows, ReadOnlyMemory<byte> cursor) => new ScanPage(rows, cursor);
 

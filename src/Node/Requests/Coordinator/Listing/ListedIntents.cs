@@ -26,6 +26,8 @@ internal sealed class ListedIntents(
         return new Found([value], default, PendingETag, register.Version, IsSloppy: false);
     }
 
+    public static bool IsPlaceholder(Found row) => row.ETag == PendingETag;
+
     /// <summary>Ends a listing, and responds once its rows contain no <see cref="Placeholder"/>.</summary>
     public static void Respond(
         Coordinator coordinator, Operation listing, ImmutableArray<ScanRow> rows, bool omitsValues,
@@ -61,7 +63,7 @@ internal sealed class ListedIntents(
         // The router follows the ring.
     }
 
-    private static bool IsPending(ScanRow row) => row.Row.ETag == PendingETag;
+    private static bool IsPending(ScanRow row) => IsPlaceholder(row.Row);
 
     private void OnRead(int index, ClientReply reply)
     {

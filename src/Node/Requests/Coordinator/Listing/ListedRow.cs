@@ -28,6 +28,18 @@ internal static class ListedRow
             : Presenter.Found(coordinator.Ring!, Token.Of(key.Span), record, purgeNumber, isSloppy: false, now);
     }
 
+    /// <summary>True if the records of a strong key's quorum show its committed value, so that it needs no consensus round.</summary>
+    /// <param name="records">The encoded records of the replicas that have one.</param>
+    /// <param name="responses">The number of replicas that responded.</param>
+    public static bool IsDecided(List<ReadOnlyMemory<byte>> records, int responses)
+    {
+        if (records.Count == 0) return true;
+        var accepted = RegisterCodec.BallotsOf(records[0]).Accepted;
+        return records.Count == responses
+            && records.TrueForAll(record => RegisterCodec.BallotsOf(record).Accepted == accepted)
+            && RegisterCodec.Decode(records[0]).Register.Intent is not { Changes: > 0 };
+    }
+
     /// <summary>
     /// The newest value of a strong key among the records; null if there is none. A listing runs no consensus round, so it may show a write
     /// in flight that is never committed.

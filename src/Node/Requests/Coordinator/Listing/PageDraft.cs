@@ -14,9 +14,6 @@ internal sealed class PageDraft(int limit, bool omitsValues)
     /// <summary>The maximum number of candidates that one page may read, including those that turn out to have no value.</summary>
     public const int CandidateLimit = 10_000;
 
-    /// <summary>The maximum size of the records that one page may read. Replicas send values even if the page omits them.</summary>
-    private const int ReadLimitBytes = 32 * 1024 * 1024;
-
     private const int InitialWindow = 4;
     private const int MaximumWindow = 64;
     private const int WindowBytes = 4 * 1024 * 1024;
@@ -28,13 +25,18 @@ internal sealed class PageDraft(int limit, bool omitsValues)
     private int _candidates;
     private bool _hasRejectedRow;
 
+    /// <summary>The maximum size of the records that one page may read. Replicas send values even if the page omits them.</summary>
+    public long ReadLimitBytes { get; init; } = 32 * 1024 * 1024;
+
+    public int ReadLimitKeys { get; init; } = CandidateLimit;
+
     public bool OmitsValues => omitsValues;
 
     public bool IsEmpty => _rows.Count == 0;
 
     public int RemainingRows => limit - _rows.Count;
 
-    public bool IsFull => RemainingRows == 0 || _hasRejectedRow || _candidates >= CandidateLimit || _readBytes >= ReadLimitBytes;
+    public bool IsFull => RemainingRows == 0 || _hasRejectedRow || _candidates >= ReadLimitKeys || _readBytes >= ReadLimitBytes;
 
     /// <summary>
     /// How many candidates to read concurrently. The window opens gradually, because the size of a record is unknown until it arrives.
