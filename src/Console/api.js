@@ -120,11 +120,20 @@ export const explain = async key => (await send('GET', 'cluster/explain', { quer
 export async function list(prefix, order, { cursor, from }, signal) {
   // Older nodes reject the order parameter, and token order is the default.
   const query = texts({ order: order === 'key' ? order : null, prefix: prefix || null, from, values: false, cursor, limit: 1000 });
-  const response = await send('GET', 'kv', { query, signal });
+  return pageOf(await send('GET', 'kv', { query, signal }));
+}
+
+/** Returns a page of the keys whose indexed field has a value or is in a range, like list. */
+export async function find({ index, equals, from, until, incomplete }, cursor, limit, signal) {
+  const query = texts({ index, equals, from, until, incomplete, values: false, cursor, limit });
+  return pageOf(await send('GET', 'kv', { query, signal }));
+}
+
+async function pageOf(response) {
   const lines = (await response.text()).split('\n').filter(line => line !== '');
   const rows = lines.map(line => JSON.parse(line))
     .map(row => ({ key: keyOf(row), versions: row.siblings?.length ?? 1, etag: row.etag, isLock: row.contentType === LOCK_TYPE }));
-  return { rows, cursor: response.headers.get('X-AkkaKv-Cursor') };
+  return { rows, cursor: response.headers.get('X-AkkaKv-Cursor'), isIncomplete: response.headers.has('X-AkkaKv-Incomplete') };
 }
 
 /** True if a listing failed only because key order is unavailable: the indexes are being built, or a node runs an older release. */

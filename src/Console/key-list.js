@@ -50,7 +50,8 @@ export class KeyList {
     };
     this.element = h('section', { class: 'key-list', 'aria-label': 'Keys' },
       h('form', { onsubmit: open }, this.#input), this.#crumb, this.#list,
-      h('div', { class: 'row after' }, this.#more, this.#refresh, this.#deletion));
+      h('div', { class: 'row after' }, this.#more, this.#refresh, this.#deletion,
+        h('a', { href: linkTo('keys', { by: 'index' }) }, 'Find by index')));
   }
 
   /** Lists the keys with a prefix and highlights the selected key. @param chosen The selected key's ID. */
@@ -231,5 +232,7 @@ export class KeyList {
   }
 }
 
-const entry = (address, name, isChosen, warning, figure) => h('li', {}, h('a', { href: address, 'aria-current': isChosen ? 'true' : null },
-  h('span', { class: 'name' }, name), warning && h('span', { class: 'warn' }, warning), figure && h('span', {}, figure)));
+/** A row of a key list. */
+export const entry = (address, name, isChosen, warning, figure) => h('li', {},
+  h('a', { href: address, 'aria-current': isChosen ? 'true' : null },
+    h('span', { class: 'name' }, name), warning && h('span', { class: 'warn' }, warning), figure && h('span', {}, figure)));

@@ -1,13 +1,16 @@
-// The Keys page: a key list beside the selected key.
+// The Keys page: a key list or the results of an index query, beside the selected key.
 
 import { idOf } from './api.js';
 import { h, show } from './dom.js';
+import { IndexSearch } from './index-search.js';
 import { KeyList } from './key-list.js';
 import { KeyView } from './key-view.js';
 import { linkTo } from './routes.js';
 
 export class KeysPage {
-  #list = new KeyList();
+  #byPrefix = new KeyList();
+  #byIndex = new IndexSearch();
+  #list = this.#byPrefix;
   #detail = h('section', { class: 'key-detail', 'aria-label': 'Key' });
   #view = null;
   #shown = null;
@@ -17,10 +20,14 @@ export class KeysPage {
     this.go(parameters);
   }
 
-  /** Applies the prefix and selected key from the URL. */
-  go({ prefix = '', key, base64 }) {
+  /** Applies the prefix or query, and the selected key, from the URL. */
+  go({ key, base64, ...selection }) {
     const chosen = base64 !== undefined ? { base64 } : key !== undefined ? { text: key } : null;
-    this.#list.show(prefix, idOf(chosen));
+    const list = selection.by === 'index' ? this.#byIndex : this.#byPrefix;
+    if (list !== this.#list) this.#list.element.replaceWith(list.element);
+    this.#list = list;
+    if (list === this.#byIndex) list.show(selection, idOf(chosen));
+    else list.show(selection.prefix ?? '', idOf(chosen));
     this.element.classList.toggle('open', chosen !== null);
     if (idOf(chosen) === this.#shown) return;
     this.#shown = idOf(chosen);
@@ -29,7 +36,7 @@ export class KeysPage {
     this.#view?.close();
     this.#view = chosen && new KeyView(chosen, versions => this.#list.note(chosen, versions));
     show(this.#detail, chosen
-      ? [h('a', { class: 'back', href: linkTo('keys', { prefix }) }, 'Back to keys'), this.#view.element]
+      ? [h('a', { class: 'back', href: linkTo('keys', selection) }, 'Back to keys'), this.#view.element]
       : [
         h('h1', {}, 'Select a key'),
         h('p', { class: 'dim' }, 'Its value, versions and replicas appear here.'),
@@ -38,6 +45,7 @@ export class KeysPage {
   }
 
   update() {
+    this.#byIndex.update();
     this.#view?.update();
   }
 

@@ -23,6 +23,8 @@ internal sealed class MemoryCluster(TimeProvider time, byte[][]? strongPrefixes)
     /// <summary>Includes all past replicas, so that a context stays valid after its partition heals.</summary>
     public ContextSeal Seal { get; private set; } = new([], []);
 
+    public ImmutableArray<FieldIndex> Indexes { get; set; } = [];
+
     public bool IsStrong(ReadOnlyMemory<byte> key) => strongPrefixes?.Any(prefix => key.Span.StartsWith(prefix)) == true;
 
     /// <summary>Returns the failure for a request that violates a rule of strong keys, or null.</summary>

@@ -135,6 +135,7 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
         Put put when HeldLeaseOf(put.Key) is { } held => held,
         WriteRequest write => Write(write),
         ListKeys list => Page(list),
+        QueryIndex query => Page(query),
         Scan scan => Page(scan),
         _ => throw new ArgumentException($"A client cannot send a {request.GetType().Name}.", nameof(request)),
     };
@@ -371,12 +372,19 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
         return new KeyPage([.. rows.Take(list.Limit).Select(row => Listed(row, list.OmitsValues))], next);
     }
 
-    private ScanRow Listed(MemoryRow row, bool omitsValues)
+    private ClientReply Page(QueryIndex query)
     {
-        var found = Found(row);
-        if (omitsValues) found = found with { Versions = [.. found.Versions.Select(version => version with { Value = default })] };
-        return new ScanRow(row.Key, found);
+        if (cluster.Indexes.FirstOrDefault(declared => declared.Name == query.Index) is not { } index) return query.UnknownIndex;
+        var now = cluster.Time.GetUtcNow();
+        var rows = _rows.Where(row => index.Covers(row.Key.Span) && !row.Record!.IsDeletedAt(now));
+        var page = MemoryQuery.PageOf(query, index.Path, rows.Select(row => Listed(row, omitsValues: false)));
+        return query.OmitsValues ? page with { Rows = [.. page.Rows.Select(row => row with { Row = WithoutValues(row.Row) })] } : page;
     }
+
+    private ScanRow Listed(MemoryRow row, bool omitsValues) => new(row.Key, omitsValues ? WithoutValues(Found(row)) : Found(row));
+
+    private static Found WithoutValues(Found found) =>
+        found with { Versions = [.. found.Versions.Select(version => version with { Value = default })] };
 
     private Found Found(MemoryRow row)
     {

@@ -37,6 +37,9 @@ internal sealed class Exporter
 
     public long SkippedLeases { get; private set; }
 
+    /// <summary>True if a page of an index query was incomplete.</summary>
+    public bool IsIncomplete { get; private set; }
+
     /// <exception cref="CliException">The prefix is too long, or a page could not be read.</exception>
     public async IAsyncEnumerable<KvRow> ReadAllAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -69,6 +72,7 @@ internal sealed class Exporter
                 break;
             }
 
+            IsIncomplete |= response.IsIncomplete;
             foreach (var row in RowsOf(response))
             {
                 last = row.Key;

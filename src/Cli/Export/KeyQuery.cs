@@ -6,6 +6,15 @@ internal sealed record KeyQuery
     /// <summary>Only keys that begin with this text are read; empty for all.</summary>
     public string Prefix { get; init; } = "";
 
+    /// <summary>The index whose field the bounds and <see cref="EqualTo"/> apply to; null to select by key.</summary>
+    public string? Index { get; init; }
+
+    /// <summary>The value of the indexed field; null for a range.</summary>
+    public string? EqualTo { get; init; }
+
+    /// <summary>True to accept the reachable results of an index query if a partition lacks its quorum.</summary>
+    public bool AllowsIncomplete { get; init; }
+
     /// <summary>The inclusive lower bound; null for none. Requires key order.</summary>
     public string? From { get; init; }
 
@@ -19,7 +28,7 @@ internal sealed record KeyQuery
     public bool OmitsValues { get; init; }
 
     /// <summary>True if a scan in token order cannot serve this query.</summary>
-    public bool NeedsIndex => (From ?? Until ?? Quorum) is not null;
+    public bool NeedsIndex => (Index ?? From ?? Until ?? Quorum) is not null;
 }
 
 /// <summary>Whether a listing uses the nodes' key indexes, and what it does if they are unavailable.</summary>

@@ -8,6 +8,7 @@ internal static class HeaderNames
     public const string Expiry = "X-AkkaKv-Expiry";
     public const string PrefixLength = "X-AkkaKv-Prefix-Length";
     public const string Cursor = "X-AkkaKv-Cursor";
+    public const string Incomplete = "X-AkkaKv-Incomplete";
     public const string FieldOrder = "X-AkkaKv-Field-Order";
     public const string Siblings = "X-AkkaKv-Siblings";
     public const string UnseenReplaced = "X-AkkaKv-Unseen-Replaced";

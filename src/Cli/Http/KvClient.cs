@@ -112,6 +112,10 @@ internal sealed class KvClient : IDisposable
                 return response;
             }
 
+            // The server itself may be the one that is cut off, so each gets a turn.
+            if (request.FailsInOutage && attempts >= _servers.Count && attempt.Response is { IsOutage: true } outage)
+                return outage;
+
             if (!isUncertain && attempt.Response?.StampToExceed() is { } stamp)
             {
                 request = request.Restamped(stamp);
@@ -285,6 +289,7 @@ internal sealed class KvClient : IDisposable
             Context = Header(HeaderNames.Context),
             Version = Header(HeaderNames.Version),
             Cursor = Header(HeaderNames.Cursor),
+            IsIncomplete = Header(HeaderNames.Incomplete) == "true",
             IsSloppy = Header(HeaderNames.Sloppy) == "true",
             IsRemote = Header(HeaderNames.Remote) == "true",
             UnseenReplaced = CountIn(Header(HeaderNames.UnseenReplaced)),

@@ -45,6 +45,9 @@ internal sealed record KvRequest
     /// <summary>True if the command can continue after this request has timed out.</summary>
     public bool IsOptional { get; init; }
 
+    /// <summary>True to stop retrying once the nodes that the request needs are known to be down.</summary>
+    public bool FailsInOutage { get; init; }
+
     public IReadOnlyList<(string Name, string Value)> Headers { get; init; } = [];
 
     /// <summary>
@@ -160,8 +163,12 @@ internal sealed record KvRequest
     {
         Method = HttpMethod.Get,
         AttemptLimit = TimeSpan.FromSeconds(30),
+        FailsInOutage = query?.Index is not null,
         Target = string.Create(CultureInfo.InvariantCulture, $"/kv?limit={limit}") + QueryOf(
-            ("order", inKeyOrder ? "key" : null),
+            ("order", inKeyOrder && query?.Index is null ? "key" : null),
+            ("index", query?.Index),
+            ("equals", query?.EqualTo),
+            ("incomplete", query is { AllowsIncomplete: true } ? "true" : null),
             ("prefix", query is { Prefix.Length: > 0 } ? query.Prefix : null),
             ("from", query?.From),
             ("until", query?.Until),

@@ -25,6 +25,9 @@ internal sealed record KvResponse
 
     public string? Cursor { get; init; }
 
+    /// <summary>True for a page of an index query for which a partition lacked its quorum.</summary>
+    public bool IsIncomplete { get; init; }
+
     /// <summary>True if a fallback node responded in place of one of the key's owners.</summary>
     public bool IsSloppy { get; init; }
 
@@ -63,6 +66,9 @@ internal sealed record KvResponse
     public bool IsWorthRetrying =>
         ((int)Status >= 500 && ReadError()?.Error != nameof(Protocol.IndexNotReady)) || Status == HttpStatusCode.TooManyRequests;
 
+    /// <summary>True if the request has failed because nodes are known to be down.</summary>
+    public bool IsOutage => !IsSuccess && ReadError()?.Outage == true;
+
     /// <summary>The error in the body, or a description of the response if it did not come from an AkkaKv node.</summary>
     public (string Error, string Message) Error =>
         ReadError() is { } error ? (error.Error, error.Message) : (Status.ToString(), Status switch
@@ -92,13 +98,15 @@ internal sealed record KvResponse
         : ulong.TryParse(error.Stamp, CultureInfo.InvariantCulture, out var stamp) ? stamp
         : 0;
 
-    /// <summary>Why the node cannot list keys in key order; null if this response has another meaning.</summary>
+    /// <summary>Why the node cannot list keys in order or query an index; null if this response has another meaning.</summary>
     public string? WhyUnordered() => IsSuccess ? null : ReadError() switch
     {
         { Error: nameof(Protocol.IndexNotReady) } error => error.Message,
         // Older releases reject the first parameter that they do not know.
         { Error: nameof(Protocol.BadRequest) } error when error.Message.Contains("parameter 'order'", StringComparison.Ordinal) =>
             new Protocol.IndexNotReady($"{Server.Authority} runs an older release").Message,
+        { Error: nameof(Protocol.BadRequest) } error when error.Message.Contains("parameter 'index'", StringComparison.Ordinal) =>
+            $"{Server.Authority} runs an older release, which has no indexes. Upgrade every node.",
         _ => null,
     };
 

@@ -60,19 +60,10 @@ public static class AkkaKvListExtensions
         IAkkaKvClient client, ListKeys request, int? limit, Func<ScanRow, T> convert,
         [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var remaining = limit ?? long.MaxValue;
-        var isFirst = true;
-        do
+        await foreach (var page in RetryingRequest.ReadPagesAsync(client, request, limit, cancellationToken).ConfigureAwait(false))
         {
-            request = request with { Limit = (int)Math.Min(remaining, ListKeys.MaximumLimit) };
-            var reply = await RetryingRequest.ReadPageAsync(client, request, isFirst, cancellationToken).ConfigureAwait(false);
-            isFirst = false;
-            if (reply is not KeyPage page) throw RequestBuilder.ExceptionOf((RequestFailure)reply, null);
             foreach (var row in page.Rows) yield return convert(row);
-            remaining -= page.Rows.Length;
-            request = request with { From = page.Next };
         }
-        while (remaining > 0 && !request.From.IsEmpty);
     }
 
     private static string KeyOf(ScanRow row) => System.Text.Unicode.Utf8.IsValid(row.Key.Span)

@@ -44,6 +44,18 @@ internal sealed class JsonValueSerializer(JsonSerializerOptions options, bool is
         return HashMapping.FromJson(json.WrittenMemory, InfoOf<T>(_json.ReadOptions), hash);
     }
 
+    /// <summary>Writes a value as its runtime type. Returns null if no metadata was generated for that type.</summary>
+    public string? TrySerializeObject(object value)
+    {
+        if (!_json.WriteOptions.TryGetTypeInfo(value.GetType(), out var contract)) return null;
+        using var scope = BackReferences.Enter();
+        return JsonSerializer.Serialize(value, contract);
+    }
+
+    public static string MissingMetadata(Type type) =>
+        $"No JSON metadata was generated for {type}. Add [JsonSerializable(typeof({type.Name}))] to a "
+        + "JsonSerializerContext, and set AkkaKvOptions.Serializer = AkkaKvSerializer.Json(ThatContext.Default.Options).";
+
     private static JsonTypeInfo<T> InfoOf<T>(JsonSerializerOptions options)
     {
         try
@@ -52,10 +64,7 @@ internal sealed class JsonValueSerializer(JsonSerializerOptions options, bool is
         }
         catch (NotSupportedException e)
         {
-            throw new NotSupportedException(
-                $"No JSON metadata was generated for {typeof(T)}. Add [JsonSerializable(typeof({typeof(T).Name}))] to a "
-                + "JsonSerializerContext, and set AkkaKvOptions.Serializer = AkkaKvSerializer.Json(ThatContext.Default.Options).",
-                e);
+            throw new NotSupportedException(MissingMetadata(typeof(T)), e);
         }
     }
 }

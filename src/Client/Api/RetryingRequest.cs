@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using AkkaKv.Protocol;
 
 namespace AkkaKv;
@@ -7,6 +8,25 @@ internal static class RetryingRequest
 {
     /// <summary>Retries stop after this multiple of the request timeout.</summary>
     private const int TimeoutMultiple = 6;
+
+    /// <summary>Reads the pages of a listing or query until the last one, or until they have <paramref name="limit"/> rows.</summary>
+    /// <exception cref="AkkaKvException">A page has failed.</exception>
+    public static async IAsyncEnumerable<KeyPage> ReadPagesAsync(
+        IAkkaKvClient client, IOrderedListing listing, int? limit, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var remaining = limit ?? long.MaxValue;
+        var next = ReadOnlyMemory<byte>.Empty;
+        do
+        {
+            var request = listing.PageAt(next, (int)Math.Min(remaining, ListKeys.MaximumLimit));
+            var reply = await ReadPageAsync(client, request, isFirst: next.IsEmpty, cancellationToken).ConfigureAwait(false);
+            if (reply is not KeyPage page) throw RequestBuilder.ExceptionOf((RequestFailure)reply, null);
+            yield return page;
+            remaining -= page.Rows.Length;
+            next = page.Next;
+        }
+        while (remaining > 0 && !next.IsEmpty);
+    }
 
     /// <summary>
     /// Retries one page of a listing until its timeout. Pages after the first wait longer for a slow or overloaded cluster, but not

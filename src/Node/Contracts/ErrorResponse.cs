@@ -19,4 +19,7 @@ internal sealed record ErrorResponse
 
     [Description("For Unauthorized and Forbidden, true if the request must be repeated with the admin or viewer token.")]
     public bool? NeedsToken { get; set; }
+
+    [Description("For NotEnoughReplicas, true if the missing nodes are known to be down, so that an immediate retry fails too.")]
+    public bool? Outage { get; set; }
 }

@@ -109,6 +109,7 @@ public static class HttpDoor
         if (failure is ConditionFailed failed) json.WriteNumber("condition", failed.Index);
         if (failure is Unauthorized unauthorized) json.WriteBoolean("needsToken", unauthorized.NeedsToken);
         if (failure is Forbidden forbidden) json.WriteBoolean("needsToken", forbidden.NeedsToken);
+        if (failure is NotEnoughReplicas { IsOutage: true }) json.WriteBoolean("outage", true);
         if (failure is StaleWrite stale) json.WriteString("stamp", stale.Stamp.ToString(CultureInfo.InvariantCulture));
     }
 

@@ -57,7 +57,8 @@ public sealed record QueryIndex(string Index) : IClientRequest, IOrderedListing
 
     IListing IListing.WithTimeout(TimeSpan timeout) => this with { Timeout = timeout };
 
-    IOrderedListing IOrderedListing.PageAt(ReadOnlyMemory<byte> next, int limit) => this with { Cursor = next, Limit = limit };
+    IOrderedListing IOrderedListing.PageAt(ReadOnlyMemory<byte> next, int limit) =>
+        this with { Cursor = next.IsEmpty ? Cursor : next, Limit = limit };
 
     /// <summary>
     /// Returns null if the query may run on the index that now has its name. An index that was redeclared after the access check may cover

@@ -36,8 +36,11 @@ internal static class KeyDocumentation
     [
         new("prefix", "List only keys that start with these bytes."),
         new("order", "key lists in ascending byte order. token lists in hash order, and is the default without from, until and r."),
-        new("from", "List only keys that are greater than or equal to these bytes."),
-        new("until", "List only keys that are less than these bytes."),
+        new("index", "Find keys by the field that this index covers, in the order of the field and then of the key."),
+        new("equals", "With index, the field's value. A JSON number, Boolean or quoted string means that value; other text is a string."),
+        new("from", "List only keys that are greater than or equal to these bytes. With index, the field's inclusive lower bound."),
+        new("until", "List only keys that are less than these bytes. With index, the field's exclusive upper bound."),
+        new("incomplete", "With index, return the reachable results instead of an error if a partition lacks its quorum.", ApiType.Boolean),
         new("values", "Set to false to list keys without their values.", ApiType.Boolean),
         new("limit", "The maximum number of keys per page, from 1 to 1,000 (the default).", ApiType.Integer),
         new("cursor", "The X-AkkaKv-Cursor header of the previous page."),

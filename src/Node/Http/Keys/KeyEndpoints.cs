@@ -22,17 +22,24 @@ internal static class KeyEndpoints
         new("PUT /kv/{**key}", Rule, HandleAsync, () => DescribePut("put", Key.InPath())),
         new("DELETE /kv/{**key}", Rule, HandleAsync, () => DescribeDelete("delete", Key.InPath())),
         new("GET /kv", Rule, HandleAsync, () => new(
-            "listOrGet", "List keys, or read the key given in the query", [Key, .. ListParameters, .. ReadParameters],
+            "listOrGet", "List keys, query an index, or read the key given in the query", [Key, .. ListParameters, .. ReadParameters],
             [
                 new(200, "The value, or a page with one key per line.", [.. Value, ApiContent.JsonLines<KeyResponse>()])
                 {
-                    Headers = [.. ReadHeaders, new("X-AkkaKv-Cursor", "The cursor of the next page. Absent on the last page.")],
+                    Headers =
+                    [
+                        .. ReadHeaders,
+                        Warning,
+                        new("X-AkkaKv-Cursor", "The cursor of the next page. Absent on the last page."),
+                        new(ListingEndpoint.IncompleteHeader, "True if a partition lacked its quorum, so rows may be missing or outdated."),
+                    ],
                 },
                 .. OtherReadResults,
             ])
         {
             Details = "With key, this behaves like GET /kv/{key}. Without it, this lists keys and accepts only prefix, order, from, until, "
-                + "values, limit, cursor, r and timeout. A short or empty page is not necessarily the last.",
+                + "values, limit, cursor, r and timeout. With index, it accepts equals and incomplete instead of prefix and order. "
+                + "A short or empty page is not necessarily the last.",
         }),
         new("PUT /kv", Rule, HandleAsync, () => DescribePut("putByQuery", Key.AsRequired())),
         new("DELETE /kv", Rule, HandleAsync, () => DescribeDelete("deleteByQuery", Key.AsRequired())),

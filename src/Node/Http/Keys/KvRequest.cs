@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using System.Globalization;
+using System.Text.Unicode;
 using AkkaKv.Protocol;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -34,6 +35,8 @@ internal sealed class KvRequest
     private static readonly string[] ReleaseParameters = ["key", "holder", "timeout"];
     private static readonly string[] WatchParameters = ["key", "prefix", "existing", "values", "resume"];
     private static readonly string[] ListParameters = ["prefix", "order", "from", "until", "values", "limit", "cursor", "r", "timeout"];
+    private static readonly string[] IndexParameters =
+        ["index", "equals", "from", "until", "incomplete", "values", "limit", "cursor", "r", "timeout"];
 
     private const int MaximumWaitSeconds = 600;
 
@@ -59,8 +62,9 @@ internal sealed class KvRequest
                 _ => ReleaseParameters,
             }
             : HttpMethods.IsDelete(http.Method) ? DeleteParameters
-            : Key is null ? ListParameters
-            : GetParameters;
+            : Key is not null ? GetParameters
+            : IsIndexQuery ? IndexParameters
+            : ListParameters;
         if (_target.FirstParameterNotIn(known) is { } unknown)
             throw new BadHttpInput($"Unknown parameter '{unknown}'. Valid parameters: {string.Join(", ", known)}.");
         if (_target.PathKey is not null && _target.BytesOf("key") is not null)
@@ -81,6 +85,8 @@ internal sealed class KvRequest
             ? TimeSpan.FromMilliseconds(milliseconds)
             : throw new BadHttpInput($"timeout is '{text}'; it must be a number of milliseconds.")
         : null;
+
+    private bool IsIndexQuery => _target.Parameters.Any(name => name is "index" or "equals");
 
     private ReadOnlyMemory<byte> Context
     {
@@ -263,8 +269,8 @@ internal sealed class KvRequest
         };
     }
 
-    /// <summary>Reads a listing: <see cref="ListKeys"/> for key order, or <see cref="Scan"/> for token order.</summary>
-    public IClientRequest ReadListing()
+    /// <summary>Reads a query of an index, a <see cref="ListKeys"/> for key order, or a <see cref="Scan"/> for token order.</summary>
+    public IListing ReadListing()
     {
         var limit = 1000;
         if (_target.TextOf("limit") is { } text
@@ -273,8 +279,9 @@ internal sealed class KvRequest
             throw new BadHttpInput($"limit is '{text}'; it must be from 1 to 1000.");
         }
 
-        var prefix = _target.BytesOf("prefix") ?? [];
         var omitsValues = _target.TextOf("values") is not null && !Flag("values");
+        if (IsIndexQuery) return ReadIndexQuery() with { Limit = limit, OmitsValues = omitsValues };
+        var prefix = _target.BytesOf("prefix") ?? [];
         if (!IsInKeyOrder())
             return new Scan { Cursor = Cursor(""), Limit = limit, Timeout = Timeout, Prefix = prefix, OmitsValues = omitsValues };
         var range = new KeyBounds(_target.BytesOf("from"), _target.BytesOf("until"))
@@ -289,6 +296,25 @@ internal sealed class KvRequest
             R = Level("r"),
             Timeout = Timeout,
         };
+    }
+
+    private QueryIndex ReadIndexQuery() =>
+        new(_target.TextOf("index") ?? throw new BadHttpInput("equals requires index, as in /kv?index=by-user&equals=ann."))
+        {
+            EqualTo = IndexValueOf("equals"),
+            From = IndexValueOf("from"),
+            Until = IndexValueOf("until"),
+            Cursor = Cursor(ListingEndpoint.IndexCursorPrefix),
+            AllowsIncomplete = Flag("incomplete"),
+            R = Level("r"),
+            Timeout = Timeout,
+        };
+
+    private IndexValue? IndexValueOf(string name)
+    {
+        if (_target.BytesOf(name) is not { } bytes) return null;
+        if (!Utf8.IsValid(bytes)) throw new BadHttpInput($"{name} is not valid UTF-8. An index has only strings, numbers and Booleans.");
+        return IndexValue.Parse(_target.TextOf(name)!);
     }
 
     /// <summary>Token order is the default, unless the request has a parameter that only key order supports.</summary>
