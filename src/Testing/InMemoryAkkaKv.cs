@@ -19,17 +19,15 @@ public sealed class InMemoryAkkaKv : IAkkaKvClient
     private readonly Lock _gate = new();
     private readonly Queue<(RequestFailure Failure, bool TakesEffect)> _failures = new();
 
-    /// <summary>Creates an empty cluster of ordinary keys. Unlike a real cluster, it allows locks and counters on every key.</summary>
+    /// <summary>
+    /// Creates an empty cluster of ordinary keys. Unlike a real cluster, it allows locks and counters on every key, until the application
+    /// calls <see cref="AkkaKvDeclarationExtensions.DeclareAsync"/> or its host starts with declarations.
+    /// </summary>
     /// <param name="options">The serializer and clock; null for the defaults. Connection options are ignored.</param>
     public InMemoryAkkaKv(AkkaKvOptions? options = null)
-        : this(strongPrefixes: default(byte[][]), options)
-    {
-    }
-
-    private InMemoryAkkaKv(byte[][]? strongPrefixes, AkkaKvOptions? options)
     {
         Options = (options ?? new AkkaKvOptions()).Connected();
-        _cluster = new MemoryCluster(Options.TimeProvider, strongPrefixes);
+        _cluster = new MemoryCluster(Options.TimeProvider);
         _replica = _cluster.AddReplica();
     }
 
@@ -43,7 +41,18 @@ public sealed class InMemoryAkkaKv : IAkkaKvClient
     /// <param name="prefixes">The prefixes of strong keys, as in <c>akkakv.cluster.consistency.strong</c>.</param>
     /// <param name="options">Serializer and clock; null for the defaults.</param>
     public static InMemoryAkkaKv WithStrongPrefixes(IEnumerable<string> prefixes, AkkaKvOptions? options = null) =>
-        new([.. prefixes.Select(prefix => KeyText.ToBytes(prefix).ToArray())], options);
+        WithDeclarations(prefixes.Distinct().Aggregate(new AkkaKvDeclarations(), (all, prefix) => all.Strong(prefix)), options);
+
+    /// <summary>Creates an empty cluster that has exactly these rules, feeds and indexes, and enforces them like a real one.</summary>
+    /// <param name="declarations">The application's declarations.</param>
+    /// <param name="options">Serializer and clock; null for the defaults.</param>
+    public static InMemoryAkkaKv WithDeclarations(AkkaKvDeclarations declarations, AkkaKvOptions? options = null)
+    {
+        ArgumentNullException.ThrowIfNull(declarations);
+        var kv = new InMemoryAkkaKv(options);
+        kv._replica.Handle(new Declare(declarations.All, IsCheckOnly: false));
+        return kv;
+    }
 
     /// <inheritdoc/>
     public Task<ClientReply> SendAsync(IClientRequest request, CancellationToken cancellationToken = default)

@@ -5,10 +5,9 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Testing;
 
-/// <summary>The state shared by an in-memory cluster's replicas: the clock, replica names and the context seal.</summary>
+/// <summary>The state shared by an in-memory cluster's replicas: the clock, replica names, declarations and the context seal.</summary>
 /// <param name="time">The clock.</param>
-/// <param name="strongPrefixes">The prefixes of strong keys; null to allow locks and counters on ordinary keys.</param>
-internal sealed class MemoryCluster(TimeProvider time, byte[][]? strongPrefixes)
+internal sealed class MemoryCluster(TimeProvider time)
 {
     private readonly byte[] _contextKey = RandomNumberGenerator.GetBytes(32);
     private ImmutableArray<ReplicaId> _replicas = [];
@@ -23,18 +22,18 @@ internal sealed class MemoryCluster(TimeProvider time, byte[][]? strongPrefixes)
     /// <summary>Includes all past replicas, so that a context stays valid after its partition heals.</summary>
     public ContextSeal Seal { get; private set; } = new([], []);
 
-    public ImmutableArray<FieldIndex> Indexes { get; set; } = [];
+    public MemoryDeclarations Declarations { get; } = new();
 
-    public bool IsStrong(ReadOnlyMemory<byte> key) => strongPrefixes?.Any(prefix => key.Span.StartsWith(prefix)) == true;
+    public bool IsStrong(ReadOnlyMemory<byte> key) => Declarations.PolicyOf(key) == ConflictPolicy.Strong;
 
     /// <summary>Returns the failure for a request that violates a rule of strong keys, or null.</summary>
     public RequestFailure? CheckStrongRules(ClientRequest request, bool hasMajority)
     {
         var (isStrong, needsStrong) = (IsStrong(request.Key), request is Add or Acquire or Release);
-        if (needsStrong && !isStrong && strongPrefixes is not null)
+        if (needsStrong && !isStrong && Declarations.AreEnforced)
         {
             return new BadRequest(
-                "Locks and counters need a strong key, but this is an ordinary key. Pass its prefix to WithStrongPrefixes.");
+                "Locks and counters need a strong key, but this is an ordinary key. Declare its prefix, or pass it to WithStrongPrefixes.");
         }
         return (isStrong || needsStrong) && !hasMajority ? new NotEnoughReplicas(2, 1) : null;
     }

@@ -6,8 +6,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Testing;
 
 /// <summary>
-/// One side of an in-memory cluster. It behaves like a coordinator that can reach all owners, under the default conflict policy.
-/// Thread-safe.
+/// One side of an in-memory cluster. It behaves like a coordinator that can reach all owners. Thread-safe.
 /// </summary>
 internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool hasMajority)
 {
@@ -32,6 +31,7 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
         lock (_gate)
         {
             if (_isClosed) return NotReady.ClientDisposed;
+            if (request is Declare declare) return cluster.Declarations.Handle(declare, hasMajority);
             if (request is MultiRequest several)
                 return several.Fault() ?? (ClientReply)new MultiReply([.. several.Requests.Select(HandleOne)]);
             return request is Transact transaction ? Run(transaction) : HandleOne(request);
@@ -48,7 +48,9 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
             foreach (var row in rows)
             {
                 var own = RowOf(row.Key);
-                own.Record = own.Record is null ? row.Record : Record.Merge(own.Record, row.Record!);
+                // Unlike a real replica, this one can drop the losers of last-write-wins, because its rules are never replaced.
+                var merged = own.Record is null ? row.Record! : Record.Merge(own.Record, row.Record!);
+                own.Record = merged.Resolve(cluster.Declarations.PolicyOf(row.Key));
             }
 
             WakeWatches();
@@ -144,7 +146,11 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
     {
         if (TransactionLimits.Validate(request, RequestLimits.DefaultValueBytes) is { } invalid) return invalid;
         if (!request.Keys.All(cluster.IsStrong))
-            return new BadRequest("Transactions need strong keys, but one key is ordinary. Pass its prefix to WithStrongPrefixes.");
+        {
+            return new BadRequest(
+                "Transactions need strong keys, but one key is ordinary. Declare its prefix, or pass it to WithStrongPrefixes.");
+        }
+
         if (!hasMajority) return new NotEnoughReplicas(2, 1);
         return _results.Once(request, new MemoryTransaction(cluster.Time, ReadCommitted, key => HeldLeaseOf(key) is not null, Write).Run);
     }
@@ -315,21 +321,32 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
 
         // A retry must not fail its condition because of its own earlier effect.
         if (held?.Knows(written) != true && Violated(request.Condition, row) is { } violation) return violation;
-        var past = context?.Vector ?? held?.Vector ?? VersionVector.Empty;
+        var policy = cluster.Declarations.PolicyOf(request.Key);
+        var past = PastOf(request, policy, context, held);
         var record = held?.Knows(written) == true ? held : Record.Supersede(held, past, context?.OwnDot ?? default, written);
         if (record.Siblings.Length > Record.MaximumSiblings) return new TooManySiblings(held!.Siblings.Length);
         row ??= RowOf(request.Key);
         row.Record = record;
         WakeWatches();
         var unseen = request is { Context.IsEmpty: true, Condition.Kind: WriteConditionKind.None or WriteConditionKind.Exists }
+            && policy != ConflictPolicy.LastWriteWins
             ? CountSuperseded(held, record)
             : 0;
-        var view = WriterView.Of(record, ConflictPolicy.Siblings, written with { Dot = default });
+        var view = WriterView.Of(record, policy, written with { Dot = default });
         var (token, etag, version) = cluster.IsStrong(request.Key)
             ? (ContextOf(row), ETagOf(record), VersionOf(row))
             : (cluster.Seal.Seal(view.ContextFor(row.Token, 0)), view.ETag, view.Version(vector => VersionOf(row, vector)));
         WriteDone done = put is null ? new Deleted(token, etag, version) : new Written(token, etag, version);
         return done with { UnseenReplaced = unseen, Siblings = view.Siblings };
+    }
+
+    /// <summary>The versions that a write supersedes.</summary>
+    private VersionVector PastOf(WriteRequest request, ConflictPolicy policy, CausalContext? context, Record? held)
+    {
+        if (policy == ConflictPolicy.LastWriteWins) return held?.Vector ?? VersionVector.Empty;
+        var addsSibling = policy == ConflictPolicy.KeepConcurrent && request is Put { Condition.Kind: WriteConditionKind.None }
+            && held?.IsDeletedAt(cluster.Time.GetUtcNow()) == false;
+        return context?.Vector ?? (addsSibling ? null : held?.Vector) ?? VersionVector.Empty;
     }
 
     private ReadOnlyMemory<byte> ContextOfMissingKey(ClientRequest request) =>
@@ -374,7 +391,8 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
 
     private ClientReply Page(QueryIndex query)
     {
-        if (cluster.Indexes.FirstOrDefault(declared => declared.Name == query.Index) is not { } index) return query.UnknownIndex;
+        var index = cluster.Declarations.Indexes.FirstOrDefault(declared => declared.Name == query.Index);
+        if (index is null) return query.UnknownIndex;
         var now = cluster.Time.GetUtcNow();
         var rows = _rows.Where(row => index.Covers(row.Key.Span) && !row.Record!.IsDeletedAt(now));
         var page = MemoryQuery.PageOf(query, index.Path, rows.Select(row => Listed(row, omitsValues: false)));

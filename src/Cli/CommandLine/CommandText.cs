@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Text.RegularExpressions;
+using AkkaKv.Protocol;
 
 namespace AkkaKv.Cli;
 
@@ -46,7 +47,7 @@ internal sealed partial class CommandText
     });
 
     /// <summary>Quotes an argument for this platform's shell.</summary>
-    public static string Quote(string word) => OperatingSystem.IsWindows() ? ShellQuoting.ForWindows(word) : ShellQuoting.ForPosix(word);
+    public static string Quote(string word) => ShellQuoting.ForThisPlatform(word);
 
     private bool TakesServer(string words)
     {

@@ -58,6 +58,28 @@ public static class AkkaKvServiceCollectionExtensions
             provider.GetService<TimeProvider>()));
     }
 
+    /// <summary>
+    /// Declares rules, feeds and indexes when the host starts, or checks them if the client lacks admin rights. The start fails with an
+    /// <see cref="AkkaKvDeclarationException"/> that lists the missing commands.
+    /// </summary>
+    /// <remarks>Feed processors, the web server and the hosted services that are added later start afterward.</remarks>
+    /// <param name="services">The services, which must already have a client or an embedded node.</param>
+    /// <param name="declarations">What the application requires.</param>
+    /// <param name="options">Null for the defaults.</param>
+    /// <param name="connectionName">The key of a client from <see cref="AddKeyedAkkaKvClient"/>; null for the unkeyed client.</param>
+    public static IServiceCollection AddAkkaKvDeclarations(
+        this IServiceCollection services, AkkaKvDeclarations declarations, AkkaKvDeclarationOptions? options = null,
+        string? connectionName = null)
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        ArgumentNullException.ThrowIfNull(declarations);
+        // Hosted services start in order, so an embedded node that is added later could not respond.
+        if (!services.Any(service => service.ServiceType == typeof(IAkkaKvClient) && Equals(service.ServiceKey, connectionName)))
+            throw new InvalidOperationException("Declarations need a client. Call AddAkkaKvClient or AddAkkaKvNode first.");
+        return services.AddSingleton<IHostedService>(provider =>
+            new DeclarationService(provider.GetRequiredKeyedService<IAkkaKvClient>(connectionName), declarations, options));
+    }
+
     /// <summary>Runs an <see cref="AkkaKvFeedProcessor{T}"/> with the registered <see cref="IAkkaKvClient"/> while the host runs.</summary>
     /// <typeparam name="T">The type of the values.</typeparam>
     /// <param name="services">The services.</param>
@@ -76,7 +98,7 @@ public static class AkkaKvServiceCollectionExtensions
         {
             var client = provider.GetService<IAkkaKvClient>()
                 ?? throw new InvalidOperationException("A feed processor needs a client. Call services.AddAkkaKvClient() too.");
-            return new ProcessorService(new AkkaKvFeedProcessor<T>(client, name, prefix, HandleAsync, options).RunAsync);
+            return new ProcessorService(provider, new AkkaKvFeedProcessor<T>(client, name, prefix, HandleAsync, options).RunAsync);
 
             async Task HandleAsync(AkkaKvFeedBatch<T> batch, CancellationToken cancellationToken)
             {
@@ -101,8 +123,13 @@ public static class AkkaKvServiceCollectionExtensions
         return services;
     }
 
-    private sealed class ProcessorService(Func<CancellationToken, Task> run) : BackgroundService
+    private sealed class ProcessorService(IServiceProvider provider, Func<CancellationToken, Task> run) : BackgroundService
     {
-        protected override Task ExecuteAsync(CancellationToken stoppingToken) => run(stoppingToken);
+        protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+        {
+            foreach (var declarations in provider.GetServices<IHostedService>().OfType<DeclarationService>())
+                await declarations.Succeeded.WaitAsync(stoppingToken).ConfigureAwait(false);
+            await run(stoppingToken).ConfigureAwait(false);
+        }
     }
 }

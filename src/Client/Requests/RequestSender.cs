@@ -30,6 +30,7 @@ internal sealed class RequestSender(ClientLoop loop, ClientSettings settings)
         IOrderedListing list => ListAsync(list, span, cancellationToken),
         Scan scan => loop.SendAsync<ClientReply>(
             MessageKind.Scan, ProtocolCodec.Encode(scan), StartTokenOf(scan), scan.Timeout, throws: false, cancellationToken, span)!,
+        Declare declare => DeclareAsync(declare, span, cancellationToken),
         null => throw new ArgumentNullException(nameof(request)),
         _ => throw new ArgumentException($"A client cannot send a {request.GetType().Name}.", nameof(request)),
     };
@@ -91,6 +92,18 @@ internal sealed class RequestSender(ClientLoop loop, ClientSettings settings)
             .ConfigureAwait(false);
         return LegacyErrors.IsUnknownKind(reply, kind)
             ? new IndexNotReady("the node that received the request runs an older release") { Index = query?.Index }
+            : reply!;
+    }
+
+    /// <summary>During an upgrade, a retry with another random token finds a node that supports the request.</summary>
+    private async Task<ClientReply> DeclareAsync(Declare request, Activity? span, CancellationToken cancellationToken)
+    {
+        var token = new Token((ulong)Random.Shared.NextInt64() << 1);
+        var reply = await loop.SendAsync<ClientReply>(
+            MessageKind.Declare, ProtocolCodec.Encode(request), token, request.Timeout, throws: false, cancellationToken, span)
+            .ConfigureAwait(false);
+        return LegacyErrors.IsUnknownKind(reply, MessageKind.Declare)
+            ? new NotReady("it runs an older release, which cannot check declarations")
             : reply!;
     }
 

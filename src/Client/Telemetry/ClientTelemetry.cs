@@ -56,6 +56,7 @@ internal static class ClientTelemetry
             QueryIndex => ("query", 1),
             Scan => ("scan", 1),
             Transact => ("transact", 1),
+            Declare => ("declare", 1),
             _ => ("put", 1),
         };
         using var span = Source.StartActivity(operation, ActivityKind.Client, Activity.Current is null ? SenderSpan.Value : default);

@@ -328,4 +328,10 @@ public enum MessageKind
 
     /// <summary>A range hint that a leaving member passes to an owner.</summary>
     DelegatedHint = 230,
+
+    /// <summary>The rules, feeds and indexes that an application requires.</summary>
+    Declare = 240,
+
+    /// <summary>The response to <see cref="Declare"/>.</summary>
+    Declared = 241,
 }

@@ -220,6 +220,7 @@ public static class AkkaKvHosting
             Subscriptions = system.ActorOf(SubscriptionsActor.Props(client), "akkakv-subscriptions"),
             Transactions = node.Transactions,
             Lag = node.Peers.Lag,
+            Declarations = node.Declarations,
         };
         path.Pipelines = [.. LoopHost.PipelinesOf(node, path)];
         node.Transactions.Report = failure => system.Log.Log(Akka.Event.LogLevel.ErrorLevel, failure, "A transaction failed unexpectedly");
@@ -234,5 +235,6 @@ public static class AkkaKvHosting
         registry.Register<AkkaKvActor>(router);
         node.Traffic.Descriptors.Settle();
         node.Traffic.Router.Use(path.Routers);
+        _ = ConfiguredDeclarations.ApplyAsync(node, system.Log, system.WhenTerminated);
     }
 }

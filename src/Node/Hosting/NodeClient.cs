@@ -17,6 +17,13 @@ internal sealed class NodeClient(NodeParts node) : IAkkaKvClient
     {
         ArgumentNullException.ThrowIfNull(request);
         if ((request as MultiRequest)?.Fault() is { } error) return error;
+        if (request is Declare declare)
+        {
+            // The application controls the node's settings, so it may declare.
+            var declaring = node.Declarations.HandleAsync(declare, Caller.Anonymous, source: null, isAdmin: true);
+            return await declaring.WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+
         if (RetryableSender.LacksWriteId(request))
             return await RetryableSender.SendAsync(this, request, cancellationToken).ConfigureAwait(false);
 

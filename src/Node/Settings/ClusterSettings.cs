@@ -39,6 +39,9 @@ public sealed record ClusterSettings
     /// <summary>True if join requests are committed automatically, without an operator.</summary>
     public bool AutoCommit { get; init; }
 
+    /// <summary>The rules, feeds and indexes that the node adds to the ring if they are missing.</summary>
+    internal ImmutableArray<Declaration> Declarations { get; init; } = [];
+
     /// <summary>How long an empty node waits for the members of an existing cluster to call before it founds a new one.</summary>
     internal TimeSpan FoundingDelay { get; init; }
 
@@ -66,6 +69,7 @@ public sealed record ClusterSettings
         const string Replicas = "akkakv.cluster.replicas";
         var replicas = read.Number(Replicas, 1, 16);
         var most = read.AreValid(Replicas) ? replicas : 16;
+        var declarations = DeclarationSettings.Read(read);
         var settings = new ClusterSettings
         {
             SeedNodes = read.Items(
@@ -79,7 +83,8 @@ public sealed record ClusterSettings
             PartitionLimitBytes = read.Bytes("akkakv.cluster.partition-bytes", 64 << 10, 1L << 40),
             WriteQuorum = read.Number("akkakv.cluster.write-quorum", 1, most, Replicas),
             ReadQuorum = read.Number("akkakv.cluster.read-quorum", 1, most, Replicas),
-            ConflictRules = ConflictRuleSettings.Read(read),
+            ConflictRules = ConflictRuleSettings.WithDeclared(ConflictRuleSettings.Read(read), declarations),
+            Declarations = declarations,
             AutoCommit = read.Switch("akkakv.cluster.auto-commit"),
             ReplaceAfter = ReadReplaceAfter(read),
             StartsFinalized = read.Switch("akkakv.cluster.start-finalized"),

@@ -34,6 +34,14 @@ internal static class ConflictRuleSettings
         return rules.ToImmutable();
     }
 
+    /// <summary>Adds the declared rules, which take precedence. In the first ring, they need no conversion.</summary>
+    public static ImmutableArray<ConflictRule> WithDeclared(ImmutableArray<ConflictRule> rules, ImmutableArray<Declaration> declarations)
+    {
+        var declared = new DeclarationPlan(declarations, [], [], []).Wanted.OfType<RuleDeclaration>()
+            .Select(rule => new ConflictRule(rule.PrefixBytes, rule.Policy)).ToList();
+        return rules.RemoveAll(rule => declared.Any(other => other.Prefix.SequenceEqual(rule.Prefix))).AddRange(declared);
+    }
+
     /// <summary>Adds the rules that make the Redis databases strong, except where another rule applies.</summary>
     public static ImmutableArray<ConflictRule> WithRedis(ImmutableArray<ConflictRule> rules, RedisSettings? redis) =>
         rules.AddRange(MissingRedisRules(rules, redis)

@@ -62,6 +62,7 @@ internal sealed class ActorRequest
         IClientRequest request when !IsComplete(request) =>
             new BadRequest("The request has a default array or a null entry. Use [] for no entries."),
         ValueRequest { Key: null } => new BadRequest("The key is null. Set the request's Key."),
+        Declare => new BadRequest("An actor does not accept declarations. Use a client, or akkakv.cluster.declarations."),
         IClientRequest or ValueRequest => null,
         _ => new BadRequest("The message does not contain a request. Wrap a request such as Get, Put or GetValue<T>."),
     };

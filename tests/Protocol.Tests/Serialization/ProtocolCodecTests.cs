@@ -56,7 +56,7 @@ public class ProtocolCodecTests
         RegisterVectorQuery=190 RegisterVector=191 StepVector=192 StepResults=193
         DataCenterQuery=200 DataCenterStatus=201 BacklogQuery=202 BacklogReport=203 RelayedWrite=204
         MergeableUpdate=205 Updated=206
-        DelegatedHint=230
+        DelegatedHint=230 Declare=240 Declared=241
         """.ReplaceLineEndings(" "),
         string.Join(' ', Enum.GetValues<MessageKind>().Select(kind => $"{kind}={(int)kind}")));
 

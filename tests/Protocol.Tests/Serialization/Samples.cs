@@ -212,6 +212,14 @@ internal static class Samples
             Replica, new ReplicaStore(Bytes("name"), Bytes("record")) { PurgeNumber = 6 }, [new(new ReplicaId(0x1122), 7), new(new ReplicaId(0x3344), 8)]),
         ["relayed-accept-v1"] = new RelayedWrite(Replica, new RegisterAccept(Bytes("name"), Bytes("record")), []),
         ["relayed-push-v1"] = new RelayedWrite(Replica, new RecordPush(Range, [new ReplicaRow(Bytes("row"), Bytes("record"))]), []),
+        ["declare-v1"] = new Declare(
+            [
+                new RuleDeclaration("lock/", ConflictPolicy.Strong),
+                new FeedDeclaration("product/", TimeSpan.FromHours(24), 1 << 30),
+                new IndexDeclaration("by-user", "session/", FieldPath.Parse("$.user")),
+            ],
+            IsCheckOnly: true),
+        ["declared-v1"] = new Declared([new(new RuleDeclaration("", ConflictPolicy.Siblings), DeclarationState.Pending, "n3 is down.")]),
         ["data-center-query-v1"] = new DataCenterQuery("east", 9_000, IsUrgent: true),
         ["data-center-status-v1"] = new DataCenterStatus("west", IsServing: true, 8_900),
         ["data-center-query-earlier-v1"] = new DataCenterQuery("south", 9_000, IsUrgent: false) { EarlierSources = ["east", "west"] },

@@ -331,8 +331,15 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
         else if (request is ClientRingQuery known)
             SendResponse(item.Number, known.ResponseFrom(ring.Document, _peers.Addresses.LanePortOf));
         else if (request is DataCenterQuery query) SendResponse(item.Number, _peers.Lag.StatusFor(query));
+        else if (request is Declare declare) _ = DeclareAsync(item.Number, declare);
         else if (request is WatchKeys watch) StartWatch(item, watch);
         else Admit(item, request);
+    }
+
+    private async Task DeclareAsync(ulong number, Declare request)
+    {
+        var reply = await _path.Declarations.HandleAsync(request, _login.Caller, _login.Source).ConfigureAwait(false);
+        Post(() => SendResponse(number, reply));
     }
 
     /// <summary>A request that only arrived before its password was verified is resent, and does not count.</summary>

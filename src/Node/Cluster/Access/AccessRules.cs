@@ -13,7 +13,7 @@ internal static class AccessRules
     public static bool Covers(Type message) =>
         message == typeof(Get) || message.IsAssignableTo(typeof(IListing)) || message == typeof(ClientRingQuery)
         || message == typeof(WatchKeys) || message.IsAssignableTo(typeof(WriteRequest)) || message.IsAssignableTo(typeof(MultiRequest))
-        || message == typeof(Transact) || message == typeof(DataCenterQuery);
+        || message == typeof(Transact) || message == typeof(DataCenterQuery) || message == typeof(Declare);
 
     /// <summary>Does not allocate for single-key requests.</summary>
     public static bool Allows(Caller caller, IProtocolMessage message) => message switch
@@ -30,6 +30,8 @@ internal static class AccessRules
         MultiRequest multi => HasLogin(caller) && FirstDenied(caller, multi) is null,
         Transact transaction => HasLogin(caller) && FirstDenied(caller, transaction) is null,
         ClientRingQuery or DataCenterQuery => HasLogin(caller),
+        // Every user may check. ClientDeclarations adds something only for an administrator.
+        Declare => HasLogin(caller),
         _ => false,
     };
 

@@ -151,7 +151,8 @@ internal sealed class FoundingProposal(
     private RingDocument NewRing(List<MemberCard> cards)
     {
         var ring = RingFounding.Found(cards, settings);
-        return settings.StartsFinalized ? Finalization.OfFirstRing(ring, Supports) : ring;
+        if (settings.StartsFinalized) ring = Finalization.OfFirstRing(ring, Supports);
+        return DeclarationEdits.AddToFirst(ring, settings.Declarations);
     }
 
     /// <summary>Starts the next Paxos phase by sending its request to all voters.</summary>

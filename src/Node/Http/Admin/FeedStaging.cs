@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -7,7 +6,7 @@ namespace AkkaKv.Node;
 /// <summary>Stages the declaration of a feed.</summary>
 internal static class FeedStaging
 {
-    private static readonly RuleEdit ConsumerRule = new([.. Encoding.UTF8.GetBytes(ConsumerKeys.Prefix)], ConflictPolicy.Strong);
+    private static readonly RuleEdit ConsumerRule = new(RuleDeclaration.ForConsumers.PrefixBytes, RuleDeclaration.ForConsumers.Policy);
 
     /// <summary>The first feed also stages the rule that the locks and checkpoints of its consumers need.</summary>
     public static void Stage(HttpRequest request, byte[] prefix, NodeParts node, Ring ring)

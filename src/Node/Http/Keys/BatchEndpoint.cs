@@ -31,6 +31,7 @@ internal static class BatchEndpoint
         // The client marks a large transaction by this timeout.
         if (items.Exists(item => item.Kind == MessageKind.Transact && item.Remaining >= TransactionLimits.LongestRun))
             RequestBody.LeaveAdmission(http);
+        var isAdmin = items.Exists(item => item.Kind == MessageKind.Declare) && AdminGate.AccessOf(http) == ClusterAccess.Admin;
         var started = node.Context.Time.GetTimestamp();
         http.Response.Headers[BatchFormat.ClusterIdHeader] = ring.ClusterId.ToString();
         http.Response.Headers[BatchFormat.RingEpochHeader] = ring.Epoch.ToString(CultureInfo.InvariantCulture);
@@ -50,7 +51,7 @@ internal static class BatchEndpoint
             try
             {
                 var waited = node.Context.Time.GetElapsedTime(started);
-                var reply = await ExecuteAsync(node, ring, item, waited, sender, memory).ConfigureAwait(false);
+                var reply = await ExecuteAsync(node, ring, item, waited, sender, memory, isAdmin).ConfigureAwait(false);
                 await response.SendAsync(item.Number, reply, isRead).ConfigureAwait(false);
             }
             finally
@@ -108,7 +109,7 @@ internal static class BatchEndpoint
     }
 
     private static async Task<ClientReply> ExecuteAsync(
-        NodeParts node, RingDocument ring, LaneItem item, TimeSpan waited, HttpSender sender, TransactMemory? memory)
+        NodeParts node, RingDocument ring, LaneItem item, TimeSpan waited, HttpSender sender, TransactMemory? memory, bool isAdmin)
     {
         IProtocolMessage message;
         try
@@ -139,6 +140,7 @@ internal static class BatchEndpoint
                 await sender.SendAsync(MessageGate.Within(message, timeout), timeout).ConfigureAwait(false),
             ClientRingQuery query => query.ResponseFrom(ring, node.Peers.Addresses.LanePortOf),
             DataCenterQuery query => node.Peers.Lag.StatusFor(query),
+            Declare declare => await sender.DeclareAsync(declare, isAdmin).ConfigureAwait(false),
             WatchKeys => new BadRequest("A watch must be the only request in its batch."),
             _ => new BadRequest($"A batch cannot contain a message of kind {item.Kind}."),
         };

@@ -82,6 +82,10 @@ internal readonly struct HttpSender(HttpClients clients, Caller caller, RequestS
         return gate.SendAsync(ticket, send ?? clients.ToRouter);
     }
 
+    /// <summary>Responds to a request that has been checked.</summary>
+    public Task<ClientReply> DeclareAsync(Declare request, bool isAdmin) =>
+        Node.Declarations.HandleAsync(request, caller, source.Ip, isAdmin);
+
     /// <summary>Counts data that is not part of a message.</summary>
     public void AddBytes(long bytes)
     {

@@ -26,7 +26,7 @@ internal static class MessageRules
     {
         MessageKind.Put or MessageKind.Delete or MessageKind.Get or MessageKind.Scan or MessageKind.ListKeys or MessageKind.MultiGet
             or MessageKind.MultiPut or MessageKind.Add or MessageKind.AddWithExpiry or MessageKind.Acquire or MessageKind.Release
-            or MessageKind.ClientRingQuery or MessageKind.WatchKeys or MessageKind.Transact or MessageKind.QueryIndex
+            or MessageKind.ClientRingQuery or MessageKind.WatchKeys or MessageKind.Transact or MessageKind.Declare or MessageKind.QueryIndex
             or MessageKind.DataCenterQuery or MessageKind.MergeableUpdate => MessageRule.ClientRequest,
 
         MessageKind.ContinueWatch or MessageKind.CancelWatch => MessageRule.WatchControl,
@@ -38,7 +38,7 @@ internal static class MessageRules
             or MessageKind.KeyPage or MessageKind.Failure or MessageKind.MultiReply or MessageKind.ClientRing or MessageKind.Added
             or MessageKind.Acquired or MessageKind.WatchBatch or MessageKind.WatchUpdate or MessageKind.LaneWelcome
             or MessageKind.LaneRefused or MessageKind.Transacted or MessageKind.DataCenterStatus
-            or MessageKind.Updated => MessageRule.NodesOnly,
+            or MessageKind.Updated or MessageKind.Declared => MessageRule.NodesOnly,
 
         // Reservations of strong keys, and the steps of transactions
         MessageKind.Reserve or MessageKind.NoValue or MessageKind.ReadKey or MessageKind.StageIntent or MessageKind.ResolveIntent

@@ -62,6 +62,9 @@ internal sealed record ClusterView(string Name, Ring Ring)
 
     public IReadOnlyList<FeedInfo> Feeds { get; init; } = [];
 
+    /// <summary>The declarations in the node's settings.</summary>
+    public ImmutableArray<Declaration> Declarations { get; init; } = [];
+
     /// <summary>When the snapshot was taken.</summary>
     public DateTimeOffset Now { get; init; }
 
@@ -116,6 +119,7 @@ internal sealed record ClusterView(string Name, Ring Ring)
             Autoscaler = node.Autoscaler.Latest ?? node.Reports.PeerAutoscaler,
             UnfinishedRestore = node.Backups.LastRestore.Unfinished,
             Feeds = node.Feeds.Describe(ring),
+            Declarations = context.Settings.Cluster.Declarations,
             Now = context.Time.GetUtcNow(),
             Moves = node.Moves.Statistics,
             IsPaused = node.Moves.IsPaused,

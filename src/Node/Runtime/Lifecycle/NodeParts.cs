@@ -39,6 +39,7 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
         Reclaim = new ReclaimHandle(context, disk, Peers, memberActors.QueryCompactionAsync);
         Backups = new BackupHandle(context, Replicas.AskAsync);
         Feeds = new FeedMonitor(this);
+        Declarations = new ClientDeclarations(this);
         Gateway = new RouterGateway(this);
         Transactions = new TransactionsHandle(this);
         Certificates = new NodeCertificates(context.Settings.Security, context.Time);
@@ -100,6 +101,8 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
     public BackupHandle Backups { get; }
 
     public FeedMonitor Feeds { get; }
+
+    public ClientDeclarations Declarations { get; }
 
     public RouterGateway Gateway { get; }
 

@@ -49,6 +49,8 @@ internal sealed class RequestPath
 
     public TransactionsHandle Transactions { get => field ?? throw new InvalidOperationException("There are no transactions."); init; }
 
+    public ClientDeclarations Declarations { get => field ?? throw new InvalidOperationException("There are no declarations."); init; }
+
     /// <summary>Observes the writes to other data centers, and responds to backlog queries.</summary>
     public LagMonitor? Lag { get; init; }
 

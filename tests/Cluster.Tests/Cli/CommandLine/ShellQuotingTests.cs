@@ -1,3 +1,5 @@
+using AkkaKv.Protocol;
+
 namespace AkkaKv.Cli.Tests;
 
 public sealed class ShellQuotingTests

@@ -61,7 +61,7 @@ public sealed class BatchEndpointTests(SharedCluster shared)
             var replies = BatchFormat.Decode(body);
             Assert.Equal(kinds.Length, replies.Count);
             Assert.All(
-                replies.Where(reply => (MessageKind)reply.Number is not (MessageKind.Scan or MessageKind.ClientRingQuery or MessageKind.DataCenterQuery or MessageKind.Transact)),
+                replies.Where(reply => (MessageKind)reply.Number is not (MessageKind.Scan or MessageKind.ClientRingQuery or MessageKind.DataCenterQuery or MessageKind.Declare or MessageKind.Transact)),
                 reply => Assert.Equal(MessageKind.Failure, reply.Kind));
         }
     }

@@ -29,8 +29,7 @@ internal sealed record IndexEdit(string Name, ImmutableArray<byte> Prefix, Field
     /// <exception cref="RingChangeException">The edit is invalid.</exception>
     public RingDocument ApplyTo(RingDocument ring)
     {
-        if (!FieldIndex.IsValidName(Name))
-            throw new RingChangeException("An index name has 1 to 64 letters, digits, dots, hyphens and underscores, such as by-user.");
+        if (!FieldIndex.IsValidName(Name)) throw new RingChangeException(IndexDeclaration.NameRequirement);
         var current = ring.Indexes.FirstOrDefault(index => index.Name == Name);
         var others = ring.Indexes.RemoveAll(index => index.Name == Name);
         if (Path is null)

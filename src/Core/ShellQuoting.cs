@@ -1,10 +1,12 @@
 using System.Text.RegularExpressions;
 
-namespace AkkaKv.Cli;
+namespace AkkaKv.Protocol;
 
-/// <summary>Quotes an argument so that it can be pasted into a shell.</summary>
+/// <summary>Quotes an argument so that it can be pasted into a shell. The CLI compiles this file too.</summary>
 internal static partial class ShellQuoting
 {
+    public static string ForThisPlatform(string word) => OperatingSystem.IsWindows() ? ForWindows(word) : ForPosix(word);
+
     public static string ForPosix(string word) =>
         PlainOnPosix().IsMatch(word) ? word : $"'{word.Replace("'", @"'\''", StringComparison.Ordinal)}'";
 
