@@ -72,6 +72,15 @@ guard:
 
 clusterDomain: cluster.local
 
+# Rules, feeds and indexes, written like the arguments of 'akkakv cluster'. The nodes add the missing ones, and never remove any. A change
+# restarts the pods. Locks and counters need a strong prefix, and only 'akkakv dev' has any by default.
+#   declarations:
+#     - rule lock/ strong
+#     - rule counter/ strong
+#     - feed product/ 24h
+#     - index sessions-by-user session/ $.user
+declarations: []
+
 # Node settings without the prefix "akkakv.", with dotted or nested keys, such as { autoscale.cpu-percent.high: 60 }.
 settings: {}
 

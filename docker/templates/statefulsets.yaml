@@ -25,6 +25,10 @@
 {{- end -}}
 {{- /* An upgrade changes all zones at once, and a rollback begins while a pod is not ready. The guard then only orders the restarts. */ -}}
 {{- $_ := set $base.metadata "annotations" (dict "akkakv/ordered-rollout" "true") -}}
+{{- with .Values.declarations -}}
+  {{- /* Kubernetes expands $(NAME) in a variable, and turns $$ into $. */ -}}
+  {{- include "akkakv.configure" (list $base (dict "cluster.declarations" (toJson . | replace "$" "$$"))) -}}
+{{- end -}}
 {{- include "akkakv.configure" (list $base .Values.settings) -}}
 {{- include "akkakv.merge" (list $base .Values.statefulSet) -}}
 

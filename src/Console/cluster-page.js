@@ -7,6 +7,7 @@ import { showFeeds } from './feeds.js';
 import { showFindings } from './findings.js';
 import { byName, bytes, count, duration, list, number, time } from './format.js';
 import { greatest, sum } from './history.js';
+import { showIndexes } from './indexes.js';
 import { downMembers, live, near } from './live.js';
 import { NodeTable } from './node-table.js';
 import { rackOf } from './ring.js';
@@ -29,6 +30,7 @@ export class ClusterPage {
   #maintenance = h('dl', { class: 'maintenance' });
   #autoscaler = h('section', { 'aria-label': 'Autoscaler', hidden: true });
   #feeds = h('section', { class: 'rules', 'aria-label': 'Feeds', hidden: true });
+  #indexes = h('section', { class: 'rules', 'aria-label': 'Indexes', hidden: true });
   #rules = h('section', { class: 'rules', 'aria-label': 'Consistency rules' });
   #events = h('section', { class: 'events', hidden: true });
   #legend = h('div', { class: 'legend' });
@@ -54,6 +56,7 @@ export class ClusterPage {
           this.#autoscaler,
           this.#rules,
           this.#feeds,
+          this.#indexes,
           this.#events)));
     this.go(parameters);
   }
@@ -79,6 +82,8 @@ export class ClusterPage {
     patch(this.#rules, status.conflicts && showRules(status.conflicts));
     this.#feeds.hidden = !status.feeds;
     patch(this.#feeds, status.feeds && showFeeds(status));
+    this.#indexes.hidden = !status.indexes;
+    patch(this.#indexes, status.indexes && showIndexes(status));
     this.#events.hidden = live.events.length === 0;
     patch(this.#events, h('h2', {}, 'Recent events'),
       h('ol', {}, live.events.slice(0, EVENTS).map(({ at, text }) => h('li', {}, h('time', {}, time(at)), text))));

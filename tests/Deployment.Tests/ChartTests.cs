@@ -141,6 +141,21 @@ public sealed class ChartTests : IDisposable
         Assert.DoesNotMatch(@"\de\+\d", output);
     }
 
+    [ProgramFact("helm")]
+    public async Task Declarations_should_reach_the_nodes_unchanged()
+    {
+        var (exitCode, output, error) = await TemplateFileAsync("""declarations: ["rule a,b/ strong", "index i '$(POD_NAME) x' $.user"]""");
+
+        Assert.True(exitCode == 0, error);
+        var variable = Manifests.Parse(output).Container.Env.Single(each => each.Name == "AKKAKV__CLUSTER__DECLARATIONS");
+        Assert.Equal("""["rule a,b/ strong","index i '$$(POD_NAME) x' $$.user"]""", variable.Value);
+        var environment = new Dictionary<string, string> { [variable.Name] = variable.Value.Replace("$$", "$", StringComparison.Ordinal) };
+        environment["AKKAKV__NODE__NAME"] = "n1";
+        var settings = NodeSettings.FromFile(Path.Combine(Files.Root, "hocon", "akkakv.conf"), environment: environment);
+        Assert.Equal("a,b/"u8, Assert.Single(settings.Cluster.ConflictRules).Prefix.AsSpan());
+        Assert.NotEqual(0, (await TemplateFileAsync("declarations: [lock/ strong]")).ExitCode);
+    }
+
     /// <summary>An abbreviated commit hash can look like a number with an exponent.</summary>
     [ProgramFact("helm")]
     public async Task Number_whose_digits_are_lost_should_be_rejected()

@@ -1,8 +1,21 @@
+using AkkaKv.Node;
+
 namespace AkkaKv.Cli;
 
 /// <summary>Parses the arguments of an index, and describes indexes.</summary>
 internal static class IndexText
 {
+    public static IEnumerable<string> Describe(ClusterStatus status)
+    {
+        foreach (var index in status.Indexes ?? [])
+        {
+            var keys = index.Prefix.Length == 0 ? "all keys" : $"'{ReadableText.Of(index.Prefix)}'";
+            var state = index.IsReady ? "is ready" : FormattableString.Invariant($"is {Math.Floor(100 * index.Progress)}% built");
+            yield return $"The index {ReadableText.Of(index.Name)} of {ReadableText.Of(index.Path)} in {keys} {state}, "
+                + $"and takes {Units.Bytes(index.Bytes)}";
+        }
+    }
+
     public static string QueryOf(string name, string prefix, string? path)
     {
         var named = $"name={Uri.EscapeDataString(name)}";

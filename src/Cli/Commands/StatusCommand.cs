@@ -77,7 +77,7 @@ internal static class StatusCommand
                 console.WriteLine(DataCenterText.Loss(loss));
             foreach (var line in Condition(status))
                 console.MarkupLine(line);
-            foreach (var line in FeedText.Describe(status))
+            foreach (var line in FeedText.Describe(status).Concat(IndexText.Describe(status)))
                 console.WriteLine(line);
             if (status.Autoscaler is { } autoscaler)
                 Print(autoscaler, console);

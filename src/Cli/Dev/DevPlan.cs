@@ -67,7 +67,7 @@ internal sealed record DevPlan
     public string LogPath => Path.Combine(Folder, "dev.log");
 
     /// <summary>The strong prefixes of a new cluster: those of the documented examples, unless the user gives them a policy.</summary>
-    private IEnumerable<string> StrongPrefixes =>
+    public IEnumerable<string> StrongPrefixes =>
         ExamplePrefixes.Where(prefix => !Settings.Any(setting => setting.Contains(prefix, StringComparison.Ordinal)
             && setting.Contains("conflicts", StringComparison.Ordinal)));
 

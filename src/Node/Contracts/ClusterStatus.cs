@@ -78,6 +78,9 @@ internal sealed record ClusterStatus
     [Description("Absent if no feed is declared.")]
     public IReadOnlyList<FeedInfo>? Feeds { get; set; }
 
+    [Description("Absent if no index is declared.")]
+    public IReadOnlyList<IndexInfo>? Indexes { get; set; }
+
     [Description("Absent if the autoscaler is off, has not reported yet, or runs on an older release.")]
     public AutoscalerInfo? Autoscaler { get; set; }
 

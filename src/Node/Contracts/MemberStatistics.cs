@@ -25,6 +25,8 @@ internal sealed record MemberStatistics
 
     public AntiEntropyInfo? Repair { get; set; }
 
+    public IReadOnlyList<LocalIndexInfo>? Indexes { get; set; }
+
     public ProcessInfo? Process { get; set; }
 
     public SecurityInfo? Security { get; set; }

@@ -32,6 +32,7 @@ internal static class RandomMessages
         if (type == typeof(Google.Protobuf.ByteString)) return Google.Protobuf.ByteString.CopyFrom(Bytes(random, random.Next(200)));
         if (type == typeof(Consistency)) return new Consistency(random.Next(-4, 6));
         if (type == typeof(IndexValue)) return random.Next(2) == 0 ? IndexValue.FromString(Text(random)) : (IndexValue)random.NextDouble();
+        if (type == typeof(Declaration)) return AnyDeclaration(random);
         if (type == typeof(WriteRequest)) return Of(OneOf(random, typeof(Put), typeof(Delete)), random);
         if (type == typeof(ClientRequest)) return Of(OneOf(random, typeof(Get), typeof(Put), typeof(Delete), typeof(Add)), random);
         if (type == typeof(ReplicaRequest)) return Of(OneOf(random, typeof(ReplicaStore), typeof(RegisterAccept), typeof(RecordPush)), random);
@@ -51,6 +52,13 @@ internal static class RandomMessages
     private static Type OneOf(Random random, params Type[] types) => types[random.Next(types.Length)];
 
     private static WriteRequest Step(Random random) => (WriteRequest)Of(OneOf(random, typeof(StageIntent), typeof(ResolveIntent)), random);
+
+    private static Declaration AnyDeclaration(Random random) => random.Next(3) switch
+    {
+        0 => new RuleDeclaration(Text(random), (ConflictPolicy)random.Next(4)),
+        1 => new FeedDeclaration(Text(random), TimeSpan.FromSeconds(random.Next(100_000)), random.Next(2) == 0 ? null : random.Next() + 1L),
+        _ => new IndexDeclaration(Text(random), Text(random), FieldPath.Parse($"$['a{Text(random)}']")),
+    };
 
     private static object Composite(Type type, Random random)
     {

@@ -84,6 +84,7 @@ internal static class StatusEndpoint
             Repair = local.Repair,
             LastBackup = node.Backups.LastBackup.Latest,
             Feeds = view.Feeds.Count > 0 ? view.Feeds : null,
+            Indexes = view.Indexes.Count > 0 ? view.Indexes : null,
             Autoscaler = node.Autoscaler.Latest ?? node.Reports.PeerAutoscaler,
             Upgrade = node.Peers.Finalization.Describe(document),
             FailuresSurvivable = view.FailuresSurvivable,

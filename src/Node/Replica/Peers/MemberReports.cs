@@ -20,6 +20,7 @@ internal sealed class MemberReports(NodeContext node, PeerTable peers, RequestMe
     private readonly Dictionary<bool, (long At, Task<ImmutableDictionary<ReplicaId, JsonElement>> Reports)> _latest = [];
     private ImmutableDictionary<ReplicaId, SecurityInfo> _security = [];
     private ImmutableDictionary<ReplicaId, SpaceInfo> _space = [];
+    private ImmutableDictionary<ReplicaId, IReadOnlyList<LocalIndexInfo>> _indexes = [];
     private ImmutableDictionary<ReplicaId, AutoscalerInfo> _autoscalers = [];
     private ImmutableDictionary<ReplicaId, string> _autoscaleModes = [];
     private ImmutableDictionary<ReplicaId, ReplacementInfo> _replacements = [];
@@ -64,6 +65,9 @@ internal sealed class MemberReports(NodeContext node, PeerTable peers, RequestMe
     /// <summary>The state of a member's disk in its latest report; null if it has not reported any.</summary>
     public SpaceInfo? LastSpaceOf(ReplicaId member) => Volatile.Read(ref _space).GetValueOrDefault(member);
 
+    /// <summary>The indexes in a member's latest report; null if it has not reported any.</summary>
+    public IReadOnlyList<LocalIndexInfo>? LastIndexesOf(ReplicaId member) => Volatile.Read(ref _indexes).GetValueOrDefault(member);
+
     /// <summary>True if a member is reachable, unless it is a peer that was read-only in its latest report.</summary>
     public bool IsWritable(ReplicaId member) => peers.IsReachable(member)
         && (member == node.Self || LastSpaceOf(member) is null or { ReadOnlyStores: 0, ReadOnlyBecause: null });
@@ -106,6 +110,7 @@ internal sealed class MemberReports(NodeContext node, PeerTable peers, RequestMe
         ImmutableInterlocked.Update(ref _autoscaleModes, known => Sections("autoscaleMode", ring, reports, known));
         ImmutableInterlocked.Update(ref _security, known => Sections("security", ring, reports, known));
         ImmutableInterlocked.Update(ref _space, known => Sections("space", ring, reports, known));
+        ImmutableInterlocked.Update(ref _indexes, known => Sections("indexes", ring, reports, known));
         ImmutableInterlocked.Update(ref _autoscalers, known => Sections("autoscaler", ring, reports, known));
         ImmutableInterlocked.Update(ref _replacements, known => Sections("replacement", ring, reports, known));
         return reports;

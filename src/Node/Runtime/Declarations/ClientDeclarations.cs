@@ -11,6 +11,8 @@ internal sealed class ClientDeclarations(NodeParts node)
 
     private const string NoRights = "The client does not have the admin right to all keys, so it can only check.";
 
+    private static readonly TimeSpan ReportTimeout = TimeSpan.FromMilliseconds(500);
+
     private int _running;
 
     /// <summary>Responds to a client on a lane. As under <c>/cluster</c>, a node without any protection trusts its own machine.</summary>
@@ -68,7 +70,25 @@ internal sealed class ClientDeclarations(NodeParts node)
         var policies = new ConflictPolicies(ring);
         var reason = RuleChange.WhyPending(ring, node.Peers.IsReachable) ?? "The nodes are converting the keys.";
         var rules = wanted.OfType<RuleDeclaration>().Where(rule => policies.Of(rule.PrefixBytes.AsSpan()) != rule.Policy);
-        await Task.CompletedTask.ConfigureAwait(false);
-        return [.. rules.Select(rule => new UnmetDeclaration(rule, DeclarationState.Pending, reason))];
+        return
+        [
+            .. rules.Select(rule => new UnmetDeclaration(rule, DeclarationState.Pending, reason)),
+            .. await UnreadyAsync([.. wanted.OfType<IndexDeclaration>()]).ConfigureAwait(false),
+        ];
+    }
+
+    private async Task<IEnumerable<UnmetDeclaration>> UnreadyAsync(List<IndexDeclaration> wanted)
+    {
+        if (wanted.Count == 0) return [];
+        var ring = node.Context.Ring!;
+        var gathering = (Task)node.Reports.GatherAsync(ring, withHistory: false);
+        // A member that hangs must not use up the client's timeout. Its previous report counts.
+        await gathering.WaitAsync(ReportTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var indexes = IndexMonitor.Describe(node, ring).ToDictionary(index => index.Name);
+        return
+            from declaration in wanted
+            let index = indexes.GetValueOrDefault(declaration.Name) ?? new IndexInfo { Name = declaration.Name }
+            where !index.IsReady
+            select new UnmetDeclaration(declaration, DeclarationState.Pending, IndexSummary.Describe(index));
     }
 }

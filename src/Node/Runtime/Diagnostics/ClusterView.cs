@@ -62,6 +62,8 @@ internal sealed record ClusterView(string Name, Ring Ring)
 
     public IReadOnlyList<FeedInfo> Feeds { get; init; } = [];
 
+    public IReadOnlyList<IndexInfo> Indexes { get; init; } = [];
+
     /// <summary>The declarations in the node's settings.</summary>
     public ImmutableArray<Declaration> Declarations { get; init; } = [];
 
@@ -119,6 +121,7 @@ internal sealed record ClusterView(string Name, Ring Ring)
             Autoscaler = node.Autoscaler.Latest ?? node.Reports.PeerAutoscaler,
             UnfinishedRestore = node.Backups.LastRestore.Unfinished,
             Feeds = node.Feeds.Describe(ring),
+            Indexes = IndexMonitor.Describe(node, ring),
             Declarations = context.Settings.Cluster.Declarations,
             Now = context.Time.GetUtcNow(),
             Moves = node.Moves.Statistics,

@@ -25,7 +25,7 @@ internal static class Findings
         .. Keys(view), .. Members(view), .. Disks(view), .. RestoreFindings.Of(view), .. Clocks(view), .. Failures(view),
         .. Copies(view.Ring.Document), .. SecurityFindings.Certificates(view), .. Moves(view), .. Hints(view), .. Purges(view),
         .. DataCenterFindings.Lags(view), .. ReplacementFindings.Of(view), .. ScalingFindings.Of(view), .. Waiting(view),
-        .. FeedFindings.Of(view), .. KeyIndexes(view), .. DeclarationFindings.Of(view),
+        .. FeedFindings.Of(view), .. KeyIndexes(view), .. IndexSummary.FindingsOf(view), .. DeclarationFindings.Of(view),
     ];
 
     /// <summary>Reports data centers that have fewer replicas than configured.</summary>

@@ -23,6 +23,7 @@ internal static class NodeGauges
         meter.CreateObservableGauge(
             "akkakv.key_index.progress", () => KeyIndexStatus.Of(parts.Disk.KeyIndexes).Progress,
             "1", "Fraction of this node's rows that its key index covers; 1 when it can serve listings");
+        IndexMonitor.Show(meter, parts);
         ShowMemory(meter, parts.Disk, parts.Memory);
         ShowDisk(meter, parts);
         ShowSpace(meter, parts);

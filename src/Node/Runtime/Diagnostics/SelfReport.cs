@@ -18,6 +18,7 @@ internal static class SelfReport
     {
         var report = node.Context.Ring is { } ring ? Collect(node, ring) : new MemberStatistics();
         report.Http = node.Lifecycle.HttpAddress?.ToString();
+        report.Indexes = node.Context.Ring is { } current ? IndexMonitor.Local(node, current) : null;
         report.Process = Process(node);
         report.Security = Security(node);
         report.Autoscaler = node.Autoscaler.Latest;

@@ -32,6 +32,19 @@ public sealed class RestoreRingTests
     }
 
     [Fact]
+    public void Restore_should_declare_the_indexes_within_the_prefix_and_keep_those_of_the_cluster()
+    {
+        var path = FieldPath.Parse("$.a");
+        var source = Ring() with { Indexes = [new(1, "new", [.. "a/1"u8], path), new(2, "own", [.. "a/2"u8], path), new(3, "z", [], path)] };
+        var own = new FieldIndex(1, "own", [.. "b/"u8], path);
+        var target = Ring().Needing(NodeFeature.Version050) with { Indexes = [own] };
+
+        var next = RestoreRing.Of(target, Request(RingCodec.Decode(RingCodec.Encode(source)), prefix: "a/"), Now, minimumToken: 1);
+
+        Assert.Equal<FieldIndex>([own, source.Indexes[0] with { Id = next.Epoch << 16 }], next.Indexes);
+    }
+
+    [Fact]
     public void Strong_keys_should_stay_strong()
     {
         var request = Request(Ring(("lock/", LastWriteWins), ("count/", Strong)));

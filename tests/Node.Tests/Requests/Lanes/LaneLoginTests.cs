@@ -23,7 +23,8 @@ public sealed class LaneLoginTests
         using var anonymous = await RawLane.OpenAsync(cluster[0], RawLane.Hello());
         using var mistaken = await RawLane.OpenAsync(cluster[0], RawLane.Hello("ann:wrong password"));
 
-        IProtocolMessage[] requests = [.. RequestsFor("other/"), new ClientRingQuery(), new DataCenterQuery("", 0, IsUrgent: false)];
+        IProtocolMessage[] requests =
+            [.. RequestsFor("other/"), new ClientRingQuery(), new DataCenterQuery("", 0, IsUrgent: false), new Declare([], IsCheckOnly: true)];
         Assert.Equal(
             Enum.GetValues<MessageKind>().Where(kind => MessageRules.Of(kind) == MessageRule.ClientRequest),
             requests.Select(ProtocolCodec.KindOf).Order());
