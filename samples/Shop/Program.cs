@@ -9,6 +9,7 @@ using AkkaKv.Node;
 using Shop;
 
 // Carts and sessions are AkkaKv values, orders are persistent actors, and the bestseller list is a projection of order events.
+// An index finds the logins of a user.
 var builder = WebApplication.CreateBuilder(args);
 
 // Without a connection string, start an embedded single-node cluster.
@@ -17,6 +18,7 @@ if (node is not null) builder.Configuration["ConnectionStrings:kv"] = node.HttpA
 
 var port = builder.Configuration.GetValue("akka-port", 4100);
 builder.Services.AddAkkaKvClient("kv").AddAkkaKvDistributedCache("session/").AddSession().AddHostedService<Bestsellers>();
+builder.Services.AddSingleton<Logins>().AddAkkaKvDeclarations(new AkkaKvDeclarations().Index(Logins.Index, Logins.Prefix, Logins.Path));
 builder.Services.AddAkka("shop", akka => akka.WithRemoting("127.0.0.1", port)
     .WithClustering(new ClusterOptions { SeedNodes = [builder.Configuration.GetValue("seed", $"akka.tcp://shop@127.0.0.1:{port}")!] })
     .WithAkkaKvPersistence(journal => journal.AddEvent<OrderPlaced>("order-placed", tag: Order.Tag))
@@ -28,9 +30,24 @@ builder.Services.AddAkka("shop", akka => akka.WithRemoting("127.0.0.1", port)
 
 var app = builder.Build();
 app.UseSession();
-app.MapGet("/", async (HttpContext http, IAkkaKvClient kv, CancellationToken stop) => Results.Content(
-    Page.Of(await kv.GetAsync<Cart>(CartOf(http), stop) ?? Cart.Empty, await kv.GetAsync<Sales>(Sales.Key, stop) ?? Sales.None),
-    "text/html"));
+app.MapGet("/", async (HttpContext http, IAkkaKvClient kv, Logins logins, CancellationToken stop) =>
+{
+    var user = await logins.UserOfAsync(http.Session, stop);
+    var cart = await kv.GetAsync<Cart>(CartOf(http), stop) ?? Cart.Empty;
+    return Results.Content(Page.Of(user, cart, await kv.GetAsync<Sales>(Sales.Key, stop) ?? Sales.None), "text/html");
+});
+app.MapPost("/sign-in", async (HttpContext http, Logins logins, CancellationToken stop) =>
+{
+    var form = http.Request.HasFormContentType ? await http.Request.ReadFormAsync(stop) : FormCollection.Empty;
+    if (form["user"] is not [{ Length: > 0 and <= 100 } user]) return Results.BadRequest("Enter a name of at most 100 characters.");
+    await logins.SignInAsync(http.Session, user, stop);
+    return Results.Redirect("/");
+});
+app.MapPost("/sign-out", async (HttpContext http, Logins logins, CancellationToken stop) =>
+{
+    if (await logins.UserOfAsync(http.Session, stop) is { } user) await logins.SignOutEverywhereAsync(user, stop);
+    return Results.Redirect("/");
+});
 app.MapPost("/cart/{item}", async (string item, HttpContext http, IAkkaKvClient kv, CancellationToken stop) =>
 {
     if (!Page.Items.Contains(item)) return Results.NotFound($"Unknown item: {item}.");

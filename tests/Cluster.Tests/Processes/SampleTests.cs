@@ -107,6 +107,7 @@ public sealed class SampleTests(SampleTests.Nodes nodes) : IClassFixture<SampleT
             order = placed.RequestMessage!.RequestUri!.PathAndQuery;
             await Eventually.HoldsAsync(
                 Limit, async () => (await shop.Browser.GetStringAsync("")).Contains("<li>apple: 1</li><li>plum: 1</li>", StringComparison.Ordinal), "the bestsellers");
+            await AssertSignOutAsync(shop.Browser.BaseAddress!);
         }
 
         await using (var again = await Site.StartAsync("Shop", settings))
@@ -116,6 +117,29 @@ public sealed class SampleTests(SampleTests.Nodes nodes) : IClassFixture<SampleT
         }
 
         folder.Delete(recursive: true);
+    }
+
+    /// <summary>Signing out on one device ends the user's other logins, and nobody else's.</summary>
+    private static async Task AssertSignOutAsync(Uri shop)
+    {
+        using var laptop = await SignInAsync("ann");
+        using var phone = await SignInAsync("ann");
+        using var other = await SignInAsync("bob");
+
+        (await laptop.PostAsync("sign-out", null)).EnsureSuccessStatusCode();
+
+        Assert.DoesNotContain("Signed in", await laptop.GetStringAsync(""), StringComparison.Ordinal);
+        Assert.DoesNotContain("Signed in", await phone.GetStringAsync(""), StringComparison.Ordinal);
+        Assert.Contains("Signed in as bob", await other.GetStringAsync(""), StringComparison.Ordinal);
+
+        async Task<HttpClient> SignInAsync(string user)
+        {
+            var device = new HttpClient { BaseAddress = shop, Timeout = Limit };
+            using var form = new FormUrlEncodedContent([KeyValuePair.Create("user", user)]);
+            using var page = await device.PostAsync("sign-in", form);
+            Assert.Contains($"Signed in as {user}", await page.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+            return device;
+        }
     }
 
     private static string ProgramOf(string sample)

@@ -35,6 +35,27 @@ public sealed class AccessControlTests
     }
 
     [Fact]
+    public void Query_should_need_the_right_to_the_prefix_of_the_index_that_it_runs_on()
+    {
+        var log = new LogLines();
+        _access.Audit.Logger = log;
+        var allowed = new FieldIndex(1, "by-user", [.. "app/session/"u8], FieldPath.Parse("$.user"));
+        var widened = allowed with { Id = 2, Prefix = [.. "a"u8] };
+        var query = new QueryIndex("by-user") { EqualTo = "a secret" };
+        Assert.Equal(query.UnknownIndex, _access.Check(_app, query, null));
+
+        _access.UseIndexes([allowed]);
+        Assert.Null(_access.Check(_app, query, null));
+        var admitted = (QueryIndex)MessageGate.Within(query, TimeSpan.FromSeconds(1));
+        Assert.Null(admitted.ValidateTarget(allowed));
+        Assert.IsType<NotReady>(admitted.ValidateTarget(widened));
+
+        _access.UseIndexes([widened]);
+        Assert.IsType<Forbidden>(_access.Check(_app, query, null));
+        Assert.EndsWith("QueryIndex \"by-user\"", Assert.Single(log.Lines), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Deletes_should_be_audited_once_a_minute_for_each_client_with_their_number()
     {
         var log = new LogLines();

@@ -23,6 +23,16 @@ public sealed class DownMembersTests
     }
 
     [Fact]
+    public void Failed_query_should_be_an_outage_unless_it_allows_incomplete_results()
+    {
+        var down = new DownMembers([Owners[0].ReplicaId, Owners[1].ReplicaId]);
+        var query = new QueryIndex("by-user");
+
+        Assert.True(down.Explain(new NotEnoughReplicas(2, 1), _ring, query).IsOutage);
+        Assert.False(down.Explain(new NotEnoughReplicas(2, 1), _ring, query with { AllowsIncomplete = true }).IsOutage);
+    }
+
+    [Fact]
     public void Failed_read_of_all_replicas_should_name_a_single_owner()
     {
         var failure = ExplainRead(new NotEnoughReplicas(3, 2), Owners[1]);

@@ -16,9 +16,8 @@ public sealed class LaneLoginTests
     public async Task Every_request_should_need_a_right_to_its_keys()
     {
         await using var cluster = await OneNode.StartAsync(Patient);
+        await cluster[0].DeclareIndexesAsync(("app", "app/", "$"), ("other", "other/", "$"));
         await cluster[0].UseAsync(TestUsers.Policy(AccessMode.Enforced));
-        cluster[0].Running.Parts.Context.Access.UseIndexes(
-            [new FieldIndex(1, "app", [.. "app/"u8], FieldPath.Parse("$")), new FieldIndex(2, "other", [.. "other/"u8], FieldPath.Parse("$"))]);
         using var ann = await RawLane.OpenAsync(cluster[0], RawLane.Hello(TestUsers.Ann));
         using var anonymous = await RawLane.OpenAsync(cluster[0], RawLane.Hello());
         using var mistaken = await RawLane.OpenAsync(cluster[0], RawLane.Hello("ann:wrong password"));
