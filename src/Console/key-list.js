@@ -49,9 +49,9 @@ export class KeyList {
       if (this.#input.value !== '') location.hash = linkTo('keys', { prefix: this.#input.value, key: this.#input.value });
     };
     this.element = h('section', { class: 'key-list', 'aria-label': 'Keys' },
-      h('form', { onsubmit: open }, this.#input), this.#crumb, this.#list,
-      h('div', { class: 'row after' }, this.#more, this.#refresh, this.#deletion,
-        h('a', { href: linkTo('keys', { by: 'index' }) }, 'Find by index')));
+      h('form', { onsubmit: open }, this.#input),
+      h('a', { class: 'by-index', href: linkTo('keys', { by: 'index' }) }, 'Find by index'), this.#crumb, this.#list,
+      h('div', { class: 'row after' }, this.#more, this.#refresh, this.#deletion));
   }
 
   /** Lists the keys with a prefix and highlights the selected key. @param chosen The selected key's ID. */
