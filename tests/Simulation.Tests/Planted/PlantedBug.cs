@@ -151,4 +151,13 @@ internal enum PlantedBug
 
     /// <summary>A new owner lets its neighbors copy a partition that it has not fully received.</summary>
     ImporterServesUnfinishedPull,
+
+    /// <summary>A replica omits the keys whose terms it does not know. This and the next bugs are used by <see cref="QuerySimulationTests"/>.</summary>
+    UnsortedKeysIgnored,
+
+    /// <summary>Rows that bypass the commit log are not added to the field indexes.</summary>
+    FieldsMissBulkLoad,
+
+    /// <summary>Some batches do not note their changes to the field indexes.</summary>
+    FieldChangesNotNoted,
 }

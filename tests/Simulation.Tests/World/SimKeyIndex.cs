@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text;
 using AkkaKv.Protocol;
 using AkkaKv.Storage;
@@ -47,6 +48,11 @@ internal sealed class SimKeyIndex(SimNode node)
     private ulong _sequence;
     private ulong _visible;
 
+    public KeyIndex Index => _index;
+
+    /// <summary>True if a request also completes the field indexes. Otherwise, their builds mostly advance with the writes.</summary>
+    public bool CompletesFields { get; set; }
+
     private Simulation Simulation => node.Simulation;
 
     /// <summary>Recovers the index as a starting process does.</summary>
@@ -62,6 +68,7 @@ internal sealed class SimKeyIndex(SimNode node)
             VerifiedTime = () => _checkedTime ?? node.Clocks.VerifiedMilliseconds,
             StoresExpiry = () => GatedFeature.IndexedExpiry.IsEnabledIn(node.Ring.Document),
         };
+        _index.Declare(node.Ring.Document.Indexes);
         _notes = new StoreNotes(leaves: null, _index);
         _notes.Begin(Simulation.Bug == PlantedBug.KeyIndexGapIgnored ? 0 : _flushed);
         if (_log.Count == 0) _notes.Take(_flushed, []);
@@ -74,7 +81,7 @@ internal sealed class SimKeyIndex(SimNode node)
     /// <summary>Announces a batch, whose note takes effect if its rows reach the disk.</summary>
     public void Committing(IReadOnlyList<KeyValuePair<byte[], Row?>> rows, ReadOnlyMemory<byte> note)
     {
-        var copy = note.ToArray();
+        var copy = Simulation.Bug == PlantedBug.FieldChangesNotNoted && _random.Next(2) == 0 ? WithoutFields(note.Span) : note.ToArray();
         for (var row = 0; row < rows.Count; row++) _committing[rows[row].Key] = (copy, row == 0, row == rows.Count - 1);
     }
 
@@ -112,8 +119,20 @@ internal sealed class SimKeyIndex(SimNode node)
     public ReplicaReply Read(ReplicaKeyScan scan)
     {
         _entries.IsFailing = false;
-        while (_index.Maintain() == MaintenanceResult.Worked) Simulation.Checker.Cover("key index step");
-        return new KeyScan([_index], [], scan).Read();
+        var steps = scan.Index == KeyChange.KeyOrder || CompletesFields || _random.Next(2) == 0 ? int.MaxValue : 1;
+        while (steps-- > 0 && _index.Maintain() == MaintenanceResult.Worked) Simulation.Checker.Cover("key index step");
+        var reply = new KeyScan([_index], [], scan).Read();
+        return Simulation.Bug == PlantedBug.UnsortedKeysIgnored && reply is ReplicaKeys page ? page with { Unsorted = [] } : reply;
+    }
+
+    private static byte[] WithoutFields(ReadOnlySpan<byte> note)
+    {
+        StoreNote.TryRead(note, out var leaves, out var keys);
+        var kept = new KeyChanges();
+        foreach (var change in KeyChanges.Read(keys.ToArray()).Where(change => change.Index == KeyChange.KeyOrder)) kept.Add(change);
+        var written = new ArrayBufferWriter<byte>();
+        StoreNote.Write(written, leaves, kept.Encoded.Span);
+        return written.WrittenSpan.ToArray();
     }
 
     /// <summary>Sometimes replaces the index with a recent copy, or with the one from the first start, which ends before the log begins.</summary>
@@ -141,8 +160,9 @@ internal sealed class SimKeyIndex(SimNode node)
     {
         if (Simulation.Bug == PlantedBug.KeyIndexMissesBulkLoad) return;
         if (_random.Next(2) == 0) _restoreCopy = _entries.Copy();
-        var keys = new BulkKeys();
-        if (KeyLifetime.Of(RecordOutline.Of(row.Value)) is { IsIndexed: true } lifetime) keys.Add(rowKey, lifetime);
+        var keys = new BulkKeys { Indexes = _index.Declared };
+        var record = Simulation.Bug == PlantedBug.FieldsMissBulkLoad ? [] : row.Value;
+        if (KeyLifetime.Of(RecordOutline.Of(row.Value)) is { IsIndexed: true } lifetime) keys.Add(rowKey, lifetime, record);
         _load = _index.AddBulk(keys);
         Simulation.Checker.Cover("key index bulk load");
         Act();

@@ -38,6 +38,7 @@ internal class SimStorage : IStorePort, IStoreObserver
                 TakenEpoch = epoch;
                 node.ScheduleMoves();
             },
+            Keys = node.Disk.Keys.Index,
             Observer = this,
             Space = node.Space,
             Changes = node.Watches?.OpenLog(Engine),

@@ -159,9 +159,9 @@ internal sealed class Coordinator : IRegisterPort
             return;
         }
 
-        if (request is QueryIndex unknown && QueryOperation.IndexOf(Ring, unknown) is null)
+        if (request is QueryIndex named && named.ValidateTarget(QueryOperation.IndexOf(Ring, named)) is { } invalid)
         {
-            _port.Reply(ticket, unknown.UnknownIndex);
+            _port.Reply(ticket, invalid);
             return;
         }
 

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text;
 using AkkaKv.Protocol;
 using AkkaKv.Storage;
@@ -22,7 +23,7 @@ internal sealed class IndexedStore : IAsyncDisposable
 
     public static IndexedStore Open(
         IFileSystem files, ulong storeId = 1, long backlogLimitBytes = 1 << 20, INoteKeeper? leaves = null, bool isSharded = false,
-        Func<long?>? time = null, bool storesExpiry = true)
+        Func<long?>? time = null, bool storesExpiry = true, ImmutableArray<FieldIndex>? fields = null, long stallBytes = 1 << 25)
     {
         var options = LsmKeyIndexStore.OptionsFrom(Options, Directory, memtableBytes: 8 << 10) with { BlockBytes = 256 };
         var entries = new LsmKeyIndexStore(files, IndexDirectory, options, TimeProvider.System) { SparseBytes = 1_024 };
@@ -30,9 +31,11 @@ internal sealed class IndexedStore : IAsyncDisposable
         {
             Steps = new KeyIndexSteps(rowLimit: 16),
             BacklogLimitBytes = backlogLimitBytes,
+            BacklogStallBytes = stallBytes,
             VerifiedTime = time ?? (() => null),
             StoresExpiry = () => storesExpiry,
         };
+        index.Declare(fields ?? []);
         try
         {
             var storeOptions = Options with { NoteKeeper = new StoreNotes(leaves, index), Sharding = isSharded ? new() : null };
@@ -58,13 +61,14 @@ internal sealed class IndexedStore : IAsyncDisposable
 
     public static string[] Keys(string prefix, int count) => [.. Enumerable.Range(0, count).Select(number => $"{prefix}{number:0000}")];
 
-    public static Record RecordOf(bool isTombstone, long? expiresAt = null) => Record.Write(null, VersionVector.Empty, new Sibling
+    public static Record RecordOf(bool isTombstone, long? expiresAt = null, string value = "") => Record.Write(null, VersionVector.Empty, new Sibling
     {
         Dot = new Dot(new VersionActor(new ReplicaId(1), 1), isTombstone ? 2UL : 1),
         WriteId = new WriteId(Guid.Empty, 1),
         Timestamp = new HybridTimestamp(1),
         IsTombstone = isTombstone,
         ExpiresAtUnixMilliseconds = expiresAt,
+        Value = Encoding.UTF8.GetBytes(value),
     });
 
     public static ReplicaKeyScan ScanOf(string from = "", string until = "", int limitKeys = 10_000, int limitBytes = 1 << 18) =>
@@ -76,6 +80,11 @@ internal sealed class IndexedStore : IAsyncDisposable
 
     public Task PutExpiringAsync(long expiresAt, params IEnumerable<string> keys) =>
         CommitAsync(Store, NewRound(), keys, RecordOf(isTombstone: false, expiresAt));
+
+    public Task WriteAsync(Record record, params IEnumerable<string> keys) => CommitAsync(Store, NewRound(), keys, record);
+
+    /// <summary>Replaces rows without a note, as a bulk load or a compaction filter does.</summary>
+    public Task WriteUnnotedAsync(Record record, params IEnumerable<string> keys) => CommitAsync(Store, new CommitRound(), keys, record);
 
     public Task DeleteAsync(params IEnumerable<string> keys) => CommitAsync(Store, NewRound(), keys, RecordOf(isTombstone: true));
 
@@ -147,9 +156,9 @@ internal sealed class IndexedStore : IAsyncDisposable
         Index.Dispose();
     }
 
-    private static CommitRound NewRound() => new(keepsLeaves: true, keepsKeys: true) { NotesExpiry = true };
+    public static byte[] RowKeyOf(string key) => RowKey.Of(Encoding.UTF8.GetBytes(key));
 
-    private static byte[] RowKeyOf(string key) => RowKey.Of(Encoding.UTF8.GetBytes(key));
+    private CommitRound NewRound() => new(keepsLeaves: true, keepsKeys: true) { NotesExpiry = true, Indexes = Index.Declared };
 
     private static async Task CommitAsync(LsmStore store, CommitRound round, IEnumerable<string> keys, Record? record)
     {
