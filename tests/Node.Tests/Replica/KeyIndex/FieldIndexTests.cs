@@ -173,5 +173,5 @@ public sealed class FieldIndexTests
     }
 
     private long IndexBytes() => _files.ListFiles(IndexDirectory).Where(name => name.EndsWith(".sst", StringComparison.Ordinal))
-        .Sum(name => _files.LengthOf(Path.Combine(IndexDirectory, name)));
+        .Sum(name => (long)_files.Peek(Path.Combine(IndexDirectory, name)).Length);
 }
