@@ -23,7 +23,7 @@ internal static class RingChangeCommands
             terminal, "partitions",
             "Stage a new partition count. Splitting takes one step; merging first moves adjacent partitions to the same owners.",
             ("count", "A power of two, which pins the count, or auto to let it grow with the cluster")),
-        Staging(terminal, "regroup", "Stage a placement with at most ten peers per node."),
+        Staging(terminal, "regroup", "Stage a placement of at most ten peers per node."),
         Replicas(terminal),
         Staging(
             terminal, "rule", "Stage a consistency rule for a key prefix. The longest matching prefix applies.",
@@ -36,14 +36,14 @@ internal static class RingChangeCommands
         Simple(terminal, "plan", "Show the staged changes and their effect.", HttpMethod.Get, "/cluster/plan"),
         Simple(terminal, "clear", "Discard the staged changes.", HttpMethod.Post, "/cluster/plan:clear"),
         CommitCommand.Create(terminal),
-        Simple(terminal, "moves", "Show the progress and time left of partition moves.", HttpMethod.Get, "/cluster/moves"),
+        Simple(terminal, "moves", "Show the progress of moves and their time left.", HttpMethod.Get, "/cluster/moves"),
         Simple(terminal, "pause", "Pause a node's partition moves.", HttpMethod.Post, "/cluster/moves:pause"),
         Simple(terminal, "resume", "Resume a node's partition moves.", HttpMethod.Post, "/cluster/moves:resume"),
         Simple(
             terminal, "cancel", "Cancel unfinished partition moves. The old owners keep the data.",
             HttpMethod.Post, "/cluster/moves:cancel"),
         Simple(
-            terminal, "suspend-replacement", "Stop replacing members that stay down, for maintenance.",
+            terminal, "suspend-replacement", "Stop replacing members that stay down. Use it during maintenance.",
             HttpMethod.Post, "/cluster/replacement:suspend",
             "Replacement is suspended. Afterward, run `akkakv cluster resume-replacement`."),
         Simple(

@@ -45,11 +45,13 @@ public sealed class DeclarationTests
     [Fact]
     public async Task Only_an_administrator_should_declare()
     {
-        await using var cluster = await OneNode.StartAsync(Finalized + "akkakv.http.admin-token = 0123456789abcdef0123456789abcdef");
+        await using var cluster = new TestCluster(1, OneNode.Hocon + "akkakv.http.admin-token = 0123456789abcdef0123456789abcdef");
+        await cluster[0].StartAndServeAsync();
         var wanted = new AkkaKvDeclarations().LastWriteWins("app/");
         await using (var anonymous = Connect(cluster[0]))
             await Assert.ThrowsAsync<AkkaKvDeclarationException>(() => anonymous.DeclareAsync(wanted));
-        var batch = BatchFormat.Encode([new LaneItem(1, MessageKind.Declare, default, ProtocolCodec.Encode(new Declare(wanted.All, false)))]);
+        var body = ProtocolCodec.Encode(new Declare(wanted.All, IsCheckOnly: false));
+        var batch = BatchFormat.Encode([new LaneItem(1, MessageKind.Declare, default, body)]);
         using var http = new HttpClient();
         using var content = new ReadOnlyMemoryContent(batch) { Headers = { ContentType = new(BatchFormat.ContentType) } };
         using var response = await http.PostAsync(new Uri(cluster.Http.Address, "/kv:batch"), content);

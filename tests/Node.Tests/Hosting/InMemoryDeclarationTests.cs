@@ -36,7 +36,8 @@ public sealed class InMemoryDeclarationTests
         {
             var error = await Assert.ThrowsAsync<AkkaKvDeclarationException>(() => kv.DeclareAsync(wanted, new() { CheckOnly = true }));
             Assert.Equal(
-                ["akkakv cluster rule akkakv-consumers/ strong", "akkakv cluster feed product/ 24h", "akkakv cluster commit"], error.Commands);
+                ["akkakv cluster rule akkakv-consumers/ strong", "akkakv cluster feed product/ 24h", "akkakv cluster commit"],
+                error.Commands);
             Assert.All(error.Commands, command => Assert.Contains(command, error.Message, StringComparison.Ordinal));
         }
     }

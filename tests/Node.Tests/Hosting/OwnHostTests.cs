@@ -63,6 +63,21 @@ public sealed class OwnHostTests
     }
 
     [Fact]
+    public async Task Host_should_start_once_the_embedded_node_has_its_declarations()
+    {
+        using var directory = new TempDirectory();
+        var declarations = new AkkaKvDeclarations().Strong("counter/");
+        using var host = HostOf(services => services.AddAkkaKvNode(Alone(directory)).AddAkkaKvDeclarations(declarations));
+
+        await host.StartAsync();
+
+        var kv = host.Services.GetRequiredService<IAkkaKvClient>();
+        await kv.DeclareAsync(declarations, new() { CheckOnly = true, Timeout = TimeSpan.Zero });
+        Assert.IsType<Added>(await kv.SendAsync(new Add("counter/a", 1) { Timeout = Eventually.Limit }));
+        await host.StopAsync();
+    }
+
+    [Fact]
     public async Task Lease_should_use_the_embedded_node()
     {
         using var directory = new TempDirectory();

@@ -1,5 +1,4 @@
 using System.Diagnostics.Metrics;
-using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 

@@ -35,7 +35,10 @@ public sealed class RestoreRingTests
     public void Restore_should_declare_the_indexes_within_the_prefix_and_keep_those_of_the_cluster()
     {
         var path = FieldPath.Parse("$.a");
-        var source = Ring() with { Indexes = [new(1, "new", [.. "a/1"u8], path), new(2, "own", [.. "a/2"u8], path), new(3, "z", [], path)] };
+        var source = Ring() with
+        {
+            Indexes = [new(1, "new", [.. "a/1"u8], path), new(2, "own", [.. "a/2"u8], path), new(3, "z", [], path)],
+        };
         var own = new FieldIndex(1, "own", [.. "b/"u8], path);
         var target = Ring().Needing(NodeFeature.Version050) with { Indexes = [own] };
 

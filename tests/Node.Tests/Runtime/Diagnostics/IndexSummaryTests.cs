@@ -38,5 +38,6 @@ public sealed class IndexSummaryTests
         Ring, Index,
         progress.Index().Where(member => member.Item != Down).ToDictionary(
             member => new ReplicaId((ulong)member.Index + 1),
-            IReadOnlyList<LocalIndexInfo>? (member) => [new() { Id = member.Item == OtherId ? 6 : 7, Progress = member.Item, Bytes = 10 }]));
+            IReadOnlyList<LocalIndexInfo>? (member) =>
+                [new() { Id = member.Item == OtherId ? 6 : 7, Progress = member.Item, Bytes = 10 }]));
 }

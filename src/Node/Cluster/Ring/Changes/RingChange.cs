@@ -55,7 +55,8 @@ internal static class RingChange
         next = edits.OfType<FeedEdit>().Aggregate(next, (before, edit) => edit.ApplyTo(before));
         next = edits.OfType<IndexEdit>().Aggregate(next, (before, edit) => edit.ApplyTo(before));
         if (RingTooLarge.Of(next.Partitions.Length, next.Replicas) is { } tooLarge) throw new RingChangeException(tooLarge.Message);
-        var isRebalanced = edits.Any(edit => edit is not (ReplaceEdit or AddressEdit or PartitionsEdit or RuleEdit or FeedEdit or IndexEdit));
+        var isRebalanced = edits
+            .Any(edit => edit is not (ReplaceEdit or AddressEdit or PartitionsEdit or RuleEdit or FeedEdit or IndexEdit));
         if (edits.Any(edit => edit is RegroupEdit)) next = next with { NeedsRegrouping = true };
         return RingSize.Marked(Planned(next, isRebalanced));
     }
