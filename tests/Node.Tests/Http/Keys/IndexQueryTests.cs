@@ -170,6 +170,10 @@ public sealed class IndexQueryTests(IndexQueryTests.IndexedNode node) : IClassFi
             Assert.Equal(["shared/1"], await KeysAsync(ann.QueryAsync<int>("readable", 1)));
             await Assert.ThrowsAsync<AkkaKvAccessException>(() => KeysAsync(ann.QueryAsync<int>("wider", 1)));
         }
+
+        // A query that was allowed on an earlier declaration of the name must not run.
+        var stale = new QueryIndex("wider") { AuthorizedIndexId = 1 };
+        Assert.IsType<NotReady>(await cluster[0].Running.Parts.Traffic.Router.AskAsync(stale, Eventually.Limit));
     }
 
     [Fact]
