@@ -10,6 +10,7 @@ using AkkaKv.Benchmarks;
 // dotnet run -c Release --project tests/Benchmarks -- size [--nodes N,M] [--program PATH] [--release PATH] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- loops [--loops N,M] [--clients N] [--only WORKLOAD] [--release PATH] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- watch [--watchers N] [--only WORKLOAD] [--systems A,B] [--quick] [--json FILE]
+// dotnet run -c Release --project tests/Benchmarks -- feeds [--rounds N] [--seconds N] [--keys N] [--only PART] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- redis [--rounds N] [--seconds N] [--only PART] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- collections [--rounds N] [--seconds N] [--steady MINUTES] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- transactions [--rounds N] [--seconds N] [--churn MINUTES] [--json FILE]
@@ -32,6 +33,7 @@ return args switch
     ["size", .. var rest] => await SizeSuite.RunAsync(SizeOptions.Parse(rest)),
     ["loops", .. var rest] => await LoopSuite.RunAsync(LoopOptions.Parse(rest)),
     ["watch", .. var rest] => await WatchSuite.RunAsync(WatchOptions.Parse(rest)),
+    ["feeds", .. var rest] => await FeedSuite.RunAsync(FeedOptions.Parse(rest)),
     ["redis", .. var rest] => await RespSuite.RunAsync(RespOptions.Parse(rest)),
     ["collections", .. var rest] => await CollectionSuite.RunAsync(CollectionOptions.Parse(rest)),
     ["transactions", .. var rest] => await TransactionSuite.RunAsync(TransactionOptions.Parse(rest)),
@@ -70,6 +72,7 @@ static int Usage()
     Console.Error.WriteLine(SizeOptions.Usage);
     Console.Error.WriteLine(LoopOptions.Usage);
     Console.Error.WriteLine(WatchOptions.Usage);
+    Console.Error.WriteLine(FeedOptions.Usage);
     Console.Error.WriteLine(RespOptions.Usage);
     Console.Error.WriteLine(TransactionOptions.Usage);
     Console.Error.WriteLine(MergeableOptions.Usage);
