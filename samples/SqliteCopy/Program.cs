@@ -1,3 +1,4 @@
+using AkkaKv;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -8,6 +9,8 @@ builder.Configuration["ConnectionStrings:akkakv"] ??= "http://127.0.0.1:8081";
 var copy = new ProductCopy(builder.Configuration["Database"] ?? "products.db");
 
 builder.Services.AddAkkaKvClient();
-builder.Services.AddAkkaKvFeedProcessor<byte[]>("sqlite-copy", "product/", (_, batch, stop) => copy.ApplyAsync(batch, stop));
+// The copy checks fencing tokens, so a range need not pause while its lock is unreachable.
+var options = new AkkaKvFeedOptions { ContinuesWithoutLock = true };
+builder.Services.AddAkkaKvFeedProcessor<byte[]>("sqlite-copy", "product/", (_, batch, stop) => copy.ApplyAsync(batch, stop), options);
 
 await builder.Build().RunAsync();

@@ -14,4 +14,11 @@ public sealed class AkkaKvFeedOptions
 
     /// <summary>How long the ranges of a worker that has died wait for another one. From 1 second to 1 hour.</summary>
     public TimeSpan LeaseDuration { get; init; } = TimeSpan.FromSeconds(15);
+
+    /// <summary>
+    /// True if a worker keeps processing a range while its lock is unreachable, for example because another data center is down. The worker
+    /// cannot tell whether another one has taken over meanwhile. Set it only if the consumer runs in one process, or if its target rejects
+    /// a batch with an outdated <see cref="AkkaKvFeedBatch{T}.FencingToken"/>.
+    /// </summary>
+    public bool ContinuesWithoutLock { get; init; }
 }

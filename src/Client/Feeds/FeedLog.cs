@@ -10,6 +10,9 @@ internal static partial class FeedLog
     [LoggerMessage(LogLevel.Warning, "The consumer '{Consumer}' has lost the lock of range {Range}.")]
     public static partial void RangeLost(this ILogger logger, string consumer, int range);
 
+    [LoggerMessage(LogLevel.Warning, "The consumer '{Consumer}' cannot reach the lock of range {Range}, and continues without it.")]
+    public static partial void RangeContinues(this ILogger logger, string consumer, int range);
+
     [LoggerMessage(LogLevel.Warning, "The consumer '{Consumer}' cannot reach its state in the cluster, and will retry: {Cause}")]
     public static partial void ConsumerWaits(this ILogger logger, string consumer, string cause);
 

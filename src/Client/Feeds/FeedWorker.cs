@@ -10,6 +10,8 @@ internal sealed class FeedWorker(FeedConsumer consumer, Func<KeyPart, AkkaKvLeas
     private readonly WorkerRoster _roster = new(consumer);
     private readonly Dictionary<int, (Task Run, CancellationTokenSource Stop)> _ranges = [];
 
+    private TimeSpan RoundInterval => consumer.Options.LeaseDuration / RoundsPerLease;
+
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         try
@@ -17,7 +19,7 @@ internal sealed class FeedWorker(FeedConsumer consumer, Func<KeyPart, AkkaKvLeas
             while (true)
             {
                 await BalanceAsync(cancellationToken).ConfigureAwait(false);
-                await Task.Delay(consumer.Options.LeaseDuration / RoundsPerLease, consumer.Time, cancellationToken).ConfigureAwait(false);
+                await Task.Delay(RoundInterval, consumer.Time, cancellationToken).ConfigureAwait(false);
             }
         }
         finally
@@ -54,22 +56,52 @@ internal sealed class FeedWorker(FeedConsumer consumer, Func<KeyPart, AkkaKvLeas
             .ConfigureAwait(false);
         if (lease is null) return;
         consumer.Logger.RangeAcquired(consumer.Name, range);
-        var stop = CancellationTokenSource.CreateLinkedTokenSource(lease.Lost);
+        var stop = new CancellationTokenSource();
         lock (_ranges) _ranges.Add(range, (Task.Run(() => ProcessAsync(range, lease, stop.Token), CancellationToken.None), stop));
     }
 
-    private async Task ProcessAsync(int range, AkkaKvLease lease, CancellationToken stop)
+    private async Task ProcessAsync(int range, AkkaKvLease lease, CancellationToken released)
     {
         await using var held = lease.ConfigureAwait(false);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(released);
+        var guard = StopWhenLostAsync(range, lease, stop);
         try
         {
-            await UnlessOutageAsync(() => process(new KeyPart(range, consumer.Options.Ranges), lease, stop)).ConfigureAwait(false);
+            await UnlessOutageAsync(() => process(new KeyPart(range, consumer.Options.Ranges), lease, stop.Token)).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
             if (lease.Lost.IsCancellationRequested) consumer.Logger.RangeLost(consumer.Name, range);
         }
+        finally
+        {
+            await stop.CancelAsync().ConfigureAwait(false);
+            await guard.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
     }
+
+    /// <summary>A range that continues without its lock stops once the lock is reachable again, and is then acquired anew.</summary>
+    private async Task StopWhenLostAsync(int range, AkkaKvLease lease, CancellationTokenSource stop)
+    {
+        using (var either = CancellationTokenSource.CreateLinkedTokenSource(lease.Lost, stop.Token))
+            await Task.Delay(Timeout.InfiniteTimeSpan, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (stop.IsCancellationRequested) return;
+        try
+        {
+            if (!consumer.Options.ContinuesWithoutLock || await IsReachableAsync(lease, stop.Token).ConfigureAwait(false)) return;
+            consumer.Logger.RangeContinues(consumer.Name, range);
+            do await Task.Delay(RoundInterval, consumer.Time, stop.Token).ConfigureAwait(false);
+            while (!await IsReachableAsync(lease, stop.Token).ConfigureAwait(false));
+        }
+        finally
+        {
+            await stop.CancelAsync().ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>The read of a strong key needs the same majority as a lock does.</summary>
+    private async Task<bool> IsReachableAsync(AkkaKvLease lease, CancellationToken stop) =>
+        await consumer.Client.SendAsync(new Get(lease.Key), stop).ConfigureAwait(false) is not RequestFailure { IsTransient: true };
 
     /// <summary>Stops a range, and throws the error with which it has ended, if any.</summary>
     private async Task ReleaseAsync(int range)

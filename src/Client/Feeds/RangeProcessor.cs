@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace AkkaKv.Protocol;
 
-/// <summary>Passes the changes of one range to a handler while this worker holds its lock. It runs once.</summary>
+/// <summary>Passes the changes of one range to a handler, for the worker that has acquired its lock. It runs once.</summary>
 /// <remarks>
 /// Invariant: the stored checkpoint either has a token from which a watch delivers all that the handler lacks, or asks for a reset. It
 /// therefore asks for one before the handler sees a key that no token covers, and throughout a reset.
@@ -16,6 +16,8 @@ internal sealed class RangeProcessor<T>(
     private bool _isResetting;
     private bool _hasReceived;
 
+    private bool MayProcess => lease.IsHeld || consumer.Options.ContinuesWithoutLock;
+
     /// <summary>Returns if another worker has claimed the range.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -26,7 +28,7 @@ internal sealed class RangeProcessor<T>(
         var first = await Task.WhenAny(tasks).ConfigureAwait(false);
         await stop.CancelAsync().ConfigureAwait(false);
         await Task.WhenAll(tasks).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (lease.IsHeld) await ((Task)checkpoint.SaveAsync(CancellationToken.None)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (MayProcess) await ((Task)checkpoint.SaveAsync(CancellationToken.None)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await first.ConfigureAwait(false);
     }
 
@@ -106,7 +108,7 @@ internal sealed class RangeProcessor<T>(
         for (var failures = 0; ; failures++)
         {
             // The timer that cancels a lost lease may be late after a pause of the process.
-            if (!lease.IsHeld) await Task.Delay(Timeout.InfiniteTimeSpan, stop).ConfigureAwait(false);
+            if (!MayProcess) await Task.Delay(Timeout.InfiniteTimeSpan, stop).ConfigureAwait(false);
             try
             {
                 await handler(batch, stop).ConfigureAwait(false);

@@ -3,6 +3,7 @@ using System.Net;
 using Akka.Streams;
 using Akka.Streams.Dsl;
 using AkkaKv.Hosting;
+using AkkaKv.Protocol;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -94,13 +95,51 @@ public sealed class FeedProcessorTests
         }
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Range_should_pause_while_its_lock_is_unreachable_unless_it_may_continue(bool continues)
+    {
+        await using var cluster = await StartAsync(nodes: 1);
+        await using var kv = Connect(cluster);
+        var client = new LocklessClient(kv);
+        var tokens = new ConcurrentDictionary<string, long>();
+        var options = new AkkaKvFeedOptions { Ranges = 1, LeaseDuration = TimeSpan.FromSeconds(2), ContinuesWithoutLock = continues };
+        await using var worker = new Worker(new AkkaKvFeedProcessor<int>(client, "copy", "item/", NoteAsync, options));
+        await Eventually.HoldsAsync(async () => await ListingRangesAsync(cluster) == 0, "the range has a checkpoint");
+
+        client.IsCutOff = true;
+        await Eventually.HoldsAsync(() => client.HasLostLock, "the lock has expired");
+        await kv.PutAsync("item/during", 1);
+        if (continues) await Eventually.HoldsAsync(() => tokens.ContainsKey("item/during"), "the change arrives without the lock");
+        var starts = _kinds.Count(kind => kind == AkkaKvChangeKind.CaughtUp);
+        client.IsCutOff = false;
+        await Eventually.HoldsAsync(() => _kinds.Count(kind => kind == AkkaKvChangeKind.CaughtUp) > starts, "the range is acquired again");
+        await kv.PutAsync("item/after", 1);
+
+        await Eventually.HoldsAsync(() => tokens.ContainsKey("item/during") && tokens.ContainsKey("item/after"), "both changes arrive");
+        Assert.Equal(continues, tokens["item/during"] == tokens[""]);
+        Assert.True(tokens["item/after"] > tokens[""]);
+
+        // The empty key has the token of the first batch.
+        Task NoteAsync(AkkaKvFeedBatch<int> batch, CancellationToken stop)
+        {
+            foreach (var key in batch.Changes.Select(change => change.Kind == AkkaKvChangeKind.Put ? change.Key : ""))
+                tokens.TryAdd(key, batch.FencingToken);
+            return ApplyAsync(batch);
+        }
+    }
+
     [Fact]
-    public async Task Consumer_should_not_change_its_prefix()
+    public async Task Consumer_should_appear_in_the_metrics_and_not_change_its_prefix()
     {
         await using var cluster = await StartAsync(nodes: 1);
         await using var kv = Connect(cluster);
         await using (Start(kv)) await Eventually.HoldsAsync(async () => await ListingRangesAsync(cluster) == 0, "all ranges have a checkpoint");
 
+        var metrics = (await cluster.Http.GetAsync("/metrics")).Text;
+        Assert.Matches("akkakv_feed_consumer_lag_seconds{.*consumer=\"copy\",feed=\"item/\"", metrics);
+        Assert.Matches("akkakv_feed_covered_seconds{.*feed=\"item/\".*} 3600", metrics);
         var other = new AkkaKvFeedProcessor<int>(kv, "copy", "other/", (batch, _) => ApplyAsync(batch), Options);
 
         var error = await Assert.ThrowsAsync<InvalidOperationException>(() => other.RunAsync(default).WaitAsync(Eventually.Limit));
@@ -181,6 +220,32 @@ public sealed class FeedProcessorTests
         }
 
         return Task.CompletedTask;
+    }
+
+    /// <summary>A client whose watches work while the keys of consumers have no majority.</summary>
+    private sealed class LocklessClient(IAkkaKvClient inner) : IAkkaKvClient
+    {
+        private volatile bool _isCutOff;
+        private volatile bool _hasLostLock;
+
+        public bool IsCutOff { set => _isCutOff = value; }
+
+        /// <summary>True once the worker has released a lock that it could not renew, or has checked whether it is reachable.</summary>
+        public bool HasLostLock => _hasLostLock;
+
+        public AkkaKvOptions Options => inner.Options;
+
+        public Task<ClientReply> SendAsync(IClientRequest request, CancellationToken cancellationToken = default)
+        {
+            if (!_isCutOff) return inner.SendAsync(request, cancellationToken);
+            if (request is Release || (request is Get get && get.Key.Span.EndsWith("/lock/0"u8))) _hasLostLock = true;
+            return Task.FromResult<ClientReply>(new NotEnoughReplicas(Required: 2, Reachable: 1));
+        }
+
+        public IAsyncEnumerable<WatchBatch> WatchAsync(WatchKeys request, CancellationToken cancellationToken = default) =>
+            inner.WatchAsync(request, cancellationToken);
+
+        public ValueTask DisposeAsync() => ValueTask.CompletedTask;
     }
 
     private sealed class Worker : IAsyncDisposable
