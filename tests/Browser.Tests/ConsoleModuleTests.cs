@@ -45,6 +45,31 @@ public sealed class ConsoleModuleTests(ConsoleInBrowser browser)
     }
 
     [BrowserFact]
+    public async Task Feeds_should_show_their_size_and_the_lag_of_each_consumer_as_text()
+    {
+        await using var page = await browser.OpenAsync(browser.Cluster[0], "keys");
+        var cells = await page.Tab.EvaluateAsync<string[]>(
+            """
+            async () => {
+              const { showFeeds } = await import('./console/feeds.js');
+              const consumers = [{ name: 'search', lagSeconds: 600, listingRanges: 0 }, { name: 'cache', listingRanges: 8 }];
+              const feeds = [
+                { prefix: '<b>/', coveredSeconds: 86400, bytes: 2048, consumers }, { prefix: '', coveredSeconds: 60, bytes: 0, consumers: [] }];
+              const [, table] = showFeeds({ feeds, node: 'n1' });
+              return [...table.querySelectorAll('th, td:not(:has(div)), div')].map(cell => cell.textContent);
+            }
+            """);
+
+        Assert.Equal(
+            [
+                "Keys", "Kept for", "Size on n1", "Consumers",
+                "<b>/", "24 h", "2.0 KB", "search: 10 min behind", "cache: no checkpoint, listing",
+                "All keys", "60 s", "0 B", "",
+            ],
+            cells);
+    }
+
+    [BrowserFact]
     public async Task Siblings_written_through_one_node_should_each_have_their_own_time()
     {
         await using var page = await browser.OpenAsync(browser.Cluster[0], "keys");

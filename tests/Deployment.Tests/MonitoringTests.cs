@@ -68,6 +68,10 @@ public sealed class MonitoringTests
             });
             Assert.All(alerts, alert => Assert.Equal("ok", alert.GetProperty("health").GetString()));
             Assert.DoesNotContain(alerts, alert => alert.GetProperty("state").GetString() == "firing");
+
+            var behind = alerts.Single(alert => alert.GetProperty("name").GetString() == "AkkaKvConsumerBehind").GetProperty("query").GetString()!;
+            var firing = Assert.Single((await AskAsync(WithFeedSamples(behind))).GetProperty("result").EnumerateArray());
+            Assert.Equal(("late", "40"), (firing.GetProperty("metric").GetProperty("consumer").GetString(), firing.GetProperty("value")[1].GetString()));
         }
         finally
         {
@@ -129,5 +133,21 @@ public sealed class MonitoringTests
             .Select(match => System.Text.RegularExpressions.Regex.Replace(match.Value, "_(total|bucket|count|sum)$", "")).Distinct().ToList();
         Assert.NotEmpty(used);
         Assert.Equal([], used.Where(name => !known.Contains(name)));
+    }
+
+    /// <summary>
+    /// Replaces the metrics of feeds with samples. Feed a covers only 60 s on one node. One node has an outdated checkpoint of a consumer
+    /// that is current, and another consumer is within the limit of its own feed.
+    /// </summary>
+    private static string WithFeedSamples(string query)
+    {
+        string[] covered = [Sample(3_600, "n1", "a"), Sample(60, "n2", "a"), Sample(3_600, "n1", "b")];
+        string[] lags = [Sample(40, "n1", "a", "late"), Sample(5, "n1", "a", "current"), Sample(500, "n2", "a", "current"), Sample(40, "n1", "b", "other")];
+        return query.Replace("akkakv_feed_covered_seconds", string.Join(" or ", covered), StringComparison.Ordinal)
+            .Replace("akkakv_feed_consumer_lag_seconds", string.Join(" or ", lags), StringComparison.Ordinal);
+
+        static string Sample(int value, string instance, string feed, string consumer = "") =>
+            new Dictionary<string, string> { ["instance"] = instance, ["feed"] = feed, ["consumer"] = consumer }
+                .Aggregate($"vector({value})", (series, label) => $"label_replace({series}, '{label.Key}', '{label.Value}', '', '')");
     }
 }

@@ -48,6 +48,22 @@ public sealed class RestoreRingTests
     }
 
     [Fact]
+    public void Restore_should_declare_the_feeds_within_its_prefix_and_keep_those_of_the_cluster()
+    {
+        var source = Ring() with { Feeds = [FeedOf("a/new/", hours: 2), FeedOf("a/own/", hours: 2), FeedOf("other/", hours: 2)] };
+        var target = Ring().Needing(NodeFeature.Version040).Needing(NodeFeature.Version050) with { Feeds = [FeedOf("a/own/", hours: 1)] };
+
+        var next = RestoreRing.Of(target, Request(source, prefix: "a/"), Now, minimumToken: 1);
+
+        Assert.Equal(
+            [("a/own/", 1, 1L << 30), ("a/new/", 2, 2L << 30)],
+            next.Feeds.Select(feed => (Encoding.UTF8.GetString(feed.Prefix.AsSpan()), feed.Retention.Hours, feed.LimitBytes)));
+        Assert.Distinct(next.Feeds.Select(feed => feed.Id));
+
+        static Feed FeedOf(string prefix, long hours) => new(Id: 2, [.. Encoding.UTF8.GetBytes(prefix)], TimeSpan.FromHours(hours), hours << 30);
+    }
+
+    [Fact]
     public void Strong_keys_should_stay_strong()
     {
         var request = Request(Ring(("lock/", LastWriteWins), ("count/", Strong)));
