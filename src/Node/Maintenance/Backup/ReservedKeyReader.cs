@@ -13,22 +13,12 @@ namespace AkkaKv.Node;
 internal sealed class ReservedKeyReader(
     NodeContext node, SendToReplica send, ReadOnlyMemory<byte> key, TimeSpan interval, Action<ReadOnlyMemory<byte>> onValue)
 {
-    private readonly Lock _gate = new();
-    private Task _read = Task.CompletedTask;
-    private long _nextReadAt = long.MinValue;
+    private readonly ThrottledRefresh _refresh = new(node.Time, interval);
 
     /// <summary>Reads the key, unless it was read recently. If a read is in flight, waits for that one.</summary>
-    public Task RefreshAsync()
-    {
-        lock (_gate)
-        {
-            var now = Monotonic.Milliseconds(node.Time);
-            if (!_read.IsCompleted) return _read;
-            if (now < _nextReadAt || node.Ring is not { } ring) return Task.CompletedTask;
-            _nextReadAt = now + (long)interval.TotalMilliseconds;
-            return _read = Task.WhenAll(ring.OwnersOf(Token.Of(key.Span)).Select(owner => Task.Run(() => ReadAsync(owner.ReplicaId))));
-        }
-    }
+    public Task RefreshAsync() => node.Ring is { } ring
+        ? _refresh.RunAsync(() => Task.WhenAll(ring.OwnersOf(Token.Of(key.Span)).Select(owner => ReadAsync(owner.ReplicaId))))
+        : Task.CompletedTask;
 
     private async Task ReadAsync(ReplicaId owner)
     {

@@ -7,12 +7,9 @@ namespace AkkaKv.Node;
 /// <summary>Reports the feeds and the lag of their consumers. It reads the checkpoints only on demand. Thread-safe.</summary>
 internal sealed class FeedMonitor(NodeParts node)
 {
-    private const long CacheMilliseconds = 2_000;
     private const int PageLimit = 20;
 
-    private readonly Lock _gate = new();
-    private Task _read = Task.CompletedTask;
-    private long _nextReadAt = long.MinValue;
+    private readonly ThrottledRefresh _refresh = new(node.Context.Time, TimeSpan.FromSeconds(2));
     private volatile IReadOnlyList<(string Consumer, ConsumerCheckpoint Checkpoint)> _checkpoints = [];
 
     /// <summary>The feeds, with the checkpoints that were last read.</summary>
@@ -35,16 +32,8 @@ internal sealed class FeedMonitor(NodeParts node)
     }
 
     /// <summary>Reads the checkpoints, unless there is no feed or they were read recently.</summary>
-    public Task RefreshAsync()
-    {
-        lock (_gate)
-        {
-            var now = Monotonic.Milliseconds(node.Context.Time);
-            if (!_read.IsCompleted || now < _nextReadAt || node.Context.Ring is not { Document.Feeds.IsEmpty: false }) return _read;
-            _nextReadAt = now + CacheMilliseconds;
-            return _read = Task.Run(ReadAsync);
-        }
-    }
+    public Task RefreshAsync() =>
+        node.Context.Ring is { Document.Feeds.IsEmpty: false } ? _refresh.RunAsync(ReadAsync) : Task.CompletedTask;
 
     public void Show(Meter meter)
     {
