@@ -44,6 +44,9 @@ public sealed record RingMember(
     /// <summary>True once the autoscaler has seen that the node of this removed member is no longer being run.</summary>
     internal bool IsStopped { get; init; }
 
+    /// <summary>True if the member was removed before it became an owner, so that no data or change has depended on it.</summary>
+    internal bool IsJoinCanceled { get; init; }
+
     /// <summary>Fields written by a later release, kept unchanged.</summary>
     internal ImmutableArray<byte> UnknownFields { get; init; } = [];
 

@@ -43,12 +43,14 @@ internal static class ChangeCodec
         Limit = (uint)request.Limit,
         Part = (uint)request.Part.Index,
         Parts = (uint)request.Part.Count,
+        AfterTime = request.AfterTime ?? 0,
     };
 
     public static ChangeRead FromWire(Wire.ChangeRead wire) =>
         new(wire.Prefix.Memory, new ReplicaId(wire.Origin), wire.After, wire.Until, (int)wire.Limit)
         {
             Part = new KeyPart((int)wire.Part, (int)wire.Parts),
+            AfterTime = wire.AfterTime > 0 ? wire.AfterTime : null,
         };
 
     public static Wire.ChangePage ToWire(ChangePage page) =>

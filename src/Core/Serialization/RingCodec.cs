@@ -134,6 +134,7 @@ public static class RingCodec
             Weight = (uint)member.Weight,
             State = (uint)member.State,
             IsStopped = member.IsStopped,
+            IsJoinCanceled = member.IsJoinCanceled,
         };
         if (member.Replaces is { } index) wire.Replaces = (uint)index;
         wire.MergeFrom(member.UnknownFields.AsSpan());
@@ -146,6 +147,7 @@ public static class RingCodec
     {
         Replaces = wire.HasReplaces ? (int)wire.Replaces : null,
         IsStopped = wire.IsStopped,
+        IsJoinCanceled = wire.IsJoinCanceled,
         UnknownFields = Unknown(wire),
     };
 

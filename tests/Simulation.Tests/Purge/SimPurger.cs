@@ -23,6 +23,7 @@ internal sealed class SimPurger : IPurgeStore, IRateLimiter
             new MarkRetention(Now, time))
         {
             AppliedTerm = () => _replica.TakenEpoch >= node.Ring.Epoch ? node.Ring.MarkTerm : 0,
+            ExpiredBy = () => RemovesExpired ? node.Clocks.DropsBefore : null,
         };
         var survey = new HoldingsSurvey(_replica.Purges, AskAsync, Now, time);
         Purge = new NodePurge(node.Host, _replica.Purges, _server, AskAsync, survey, SimRepair.Shape, time, NewId);
@@ -30,6 +31,9 @@ internal sealed class SimPurger : IPurgeStore, IRateLimiter
 
     /// <summary>Start only one purge at a time, because a waiting one would continue on another thread.</summary>
     public NodePurge Purge { get; }
+
+    /// <summary>Set by a scenario: true to purge expired values as well as tombstones.</summary>
+    public bool RemovesExpired { get; set; }
 
     private Simulation Simulation => _node.Simulation;
 

@@ -58,6 +58,59 @@ public sealed class FeedScenarios
     }
 
     [Fact]
+    public void Canceled_joins_should_not_count_as_lost_logs()
+    {
+        var watcher = Watch(Prefix);
+        watcher.Disconnect();
+        var joining = RingChange.Apply(_cluster.Ring.Document, [.. Spares.Select(spare => new JoinEdit(SimMoves.CardOf(spare)))]);
+        _cluster.Moves.Decide(joining);
+        _cluster.Moves.Decide(RingChange.Cancelled(joining));
+        _cluster.Settle();
+        Write(new Put("w/1", "new"));
+
+        watcher.Connect(Founders[1]);
+        _cluster.Wait(1_000);
+
+        Assert.Equal(["w/1"], KeysOf(watcher));
+        Assert.Empty(watcher.Events.OfType<WatchReset>());
+    }
+
+    [Theory]
+    [InlineData(3_600, false)]
+    [InlineData(20, true)]
+    public void Owners_that_were_down_when_a_watch_began_should_cause_a_reset_only_if_their_feed_is_trimmed(int retentionSeconds, bool isReset)
+    {
+        var cluster = Simulation.With(Faults.None, seed: 1, 7, isModelled: false, watches: WatchShape.Default);
+        var owners = cluster.Ring.OwnerIdsOf(cluster.Ring.PartitionOf(Simulation.TokenOf("w/new"))).Select(cluster.NodeOf).ToList();
+        var server = cluster.Nodes.Except(owners).First();
+        WatchRun.DeclareFeed(cluster, "w/", TimeSpan.FromSeconds(retentionSeconds));
+        for (var number = 0; number < Keys; number++) Assert.IsType<Written>(cluster.Answer(server, new Call { Request = new Put($"w/{number}", "old") }));
+        cluster.Wait(10_000);
+        foreach (var owner in owners) owner.Crash();
+        Believe(isReachable: false);
+        var watcher = new SimWatcher(cluster, "watcher", Prefix);
+        watcher.Connect(server);
+        cluster.RunUntil(() => watcher.IsCaughtUp, "the watch was established");
+        watcher.Disconnect();
+
+        foreach (var owner in owners) owner.Start();
+        Believe(isReachable: true);
+        cluster.Wait(1_000);
+        Assert.IsType<Written>(cluster.Answer(server, new Call { Request = new Put("w/new", "new") }));
+        cluster.Wait(30_000);
+        watcher.Connect(server);
+        cluster.Wait(3_000);
+
+        Assert.Equal(isReset, watcher.Events.OfType<WatchReset>().Any());
+        Assert.Equal((isReset ? Keys + 1 : 1, "new"), (KeysOf(watcher).Count, watcher.Values["w/new"]));
+
+        void Believe(bool isReachable)
+        {
+            foreach (var (node, owner) in cluster.Nodes.SelectMany(node => owners.Select(owner => (node, owner)))) node.Believe(owner, isReachable);
+        }
+    }
+
+    [Fact]
     public void Token_of_a_feed_should_resume_after_all_nodes_were_killed_and_then_replaced()
     {
         WatchRun.DeclareFeed(_cluster, "w/", TimeSpan.FromHours(1));
@@ -166,6 +219,30 @@ public sealed class FeedScenarios
         watcher.Disconnect();
         _cluster.Wait(300_000);
         Write(new Put("other", "1"));
+
+        watcher.Connect(Founders[1]);
+        _cluster.Wait(2_000);
+
+        Assert.Null(watcher.View["w/short"]);
+        Assert.Empty(watcher.Events.OfType<WatchReset>());
+    }
+
+    [Fact]
+    public void Value_that_expired_and_was_purged_during_a_pause_should_be_reported()
+    {
+        WatchRun.DeclareFeed(_cluster, "w/", TimeSpan.FromHours(3));
+        var watcher = Watch(Prefix);
+        Write(new Put("w/short", "1") { TimeToLive = TimeSpan.FromSeconds(30), W = Consistency.All });
+        // The token passes the put, so that only the purge is in the logs after it.
+        _cluster.Wait(17_000);
+        watcher.Disconnect();
+        _cluster.Wait((int)ClockMonitor.DropAfterMilliseconds + 60_000);
+        new FaultSchedule(_cluster).ExchangeClocks();
+        _cluster.Wait(10_000);
+        foreach (var node in Founders) node.Purger.RemovesExpired = true;
+        WatchRun.Purge(_cluster, "w/short");
+        Assert.All(Founders, node => Assert.Null(node.Disk.RowOf(RowKey.Of("w/short"u8))));
+        Assert.Equal("1", watcher.Values["w/short"]);
 
         watcher.Connect(Founders[1]);
         _cluster.Wait(2_000);

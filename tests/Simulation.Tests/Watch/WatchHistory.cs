@@ -11,6 +11,9 @@ internal sealed class WatchHistory(Simulation simulation)
     private readonly HashSet<Ring> _rings = [simulation.Ring];
     private readonly Dictionary<(SimWatcher Watcher, string Key), (Found Row, bool IsGone)> _last = [];
 
+    /// <summary>True once a purge has begun. It prunes vectors, so a later value's vector need not include an earlier one's.</summary>
+    public bool IsPruning { get; set; }
+
     public void OnPersisted(SimNode node, byte[] rowKey, Row? row)
     {
         _rings.Add(simulation.Ring);
@@ -36,9 +39,7 @@ internal sealed class WatchHistory(Simulation simulation)
         }
 
         if (IsStrong(key)) CheckChosen(watcher, key, row);
-        // A purge can prune the vector of an unchanged value.
-        var isPruned = isKnown && !last.IsGone && row.ETag == last.Row.ETag;
-        if (isKnown && !isPruned && (!Descends(key, row, last.Row) || (last.IsGone && Descends(key, last.Row, row))))
+        if (isKnown && IsOlder(key, row, last.Row, last.IsGone))
         {
             throw new SimulationFault(
                 $"{watcher} went back from {(last.IsGone ? "the deletion of " : "")}{last.Row.Version} to {row.Version} of {key}.");
@@ -55,6 +56,13 @@ internal sealed class WatchHistory(Simulation simulation)
 
     private bool IsStrong(string key) => simulation.PolicyOf(key) == ConflictPolicy.Strong;
 
+    private bool IsOlder(string key, Found row, Found last, bool wasDeleted)
+    {
+        if (!wasDeleted && row.ETag == last.ETag) return false;
+        var isIncluded = Descends(key, last, row);
+        return Descends(key, row, last) ? wasDeleted && isIncluded : isIncluded || !IsPruning;
+    }
+
     private bool Descends(string key, Found later, Found earlier) => IsStrong(key)
         ? Register.RevisionOf(later.Version) >= Register.RevisionOf(earlier.Version)
         : VectorOf(key, later).Descends(VectorOf(key, earlier));
@@ -67,9 +75,15 @@ internal sealed class WatchHistory(Simulation simulation)
     private void CheckChosen(SimWatcher watcher, string key, Found row)
     {
         _rings.UnionWith(simulation.Nodes.Select(node => node.Ring));
-        var isChosen = _accepted.Where(proposal => proposal.Key.Key == key && Includes(proposal.Value.Register, row)).Any(proposal => _rings.Any(ring =>
-            ring.MajorityOf(ring.PartitionOf(Simulation.TokenOf(key))).Unreachable(proposal.Value.Nodes.Contains) is null));
+        var proposals = _accepted.Where(proposal => proposal.Key.Key == key).OrderBy(proposal => proposal.Key.Ballot).Select(proposal => proposal.Value).ToList();
+        var isChosen = proposals.Exists(proposal => Includes(proposal.Register, row) && IsChosen(proposal.Nodes))
+            // The next proposal can complete one that only a minority has accepted, and apply a further write to it.
+            || proposals.Zip(proposals.Skip(1)).Any(pair => Includes(pair.First.Register, row)
+                && pair.Second.Register.Revision > pair.First.Register.Revision && IsChosen(pair.Second.Nodes));
         if (!isChosen) throw new SimulationFault($"{watcher} saw {key} = {SimWatcher.TextOf(row)} at revision {row.Version}, which no majority has accepted.");
         simulation.Checker.Cover("strong value shown");
+
+        bool IsChosen(HashSet<ReplicaId> nodes) =>
+            _rings.Any(ring => ring.MajorityOf(ring.PartitionOf(Simulation.TokenOf(key))).Unreachable(nodes.Contains) is null);
     }
 }

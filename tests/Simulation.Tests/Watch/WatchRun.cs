@@ -103,12 +103,26 @@ internal sealed class WatchRun
         foreach (var node in simulation.Nodes) node.TakeRing(simulation.Ring);
     }
 
+    /// <summary>Purges the partitions of some keys.</summary>
+    public static void Purge(Simulation simulation, params IEnumerable<string> keys)
+    {
+        var ring = simulation.Ring;
+        foreach (var partition in keys.Select(key => ring.PartitionOf(Simulation.TokenOf(key))).Distinct())
+        {
+            var leader = simulation.NodeOf(ring.OwnerIdsOf(partition)[0]);
+            Task? purge = null;
+            leader.Later(10, () => purge = leader.Purger.Purge.RunAsync(partition, PurgeScope.All, default));
+            simulation.RunUntil(() => purge is { IsCompleted: true }, "the purge has ended");
+        }
+    }
+
     public void Cover(string what) => Simulation.Checker.Cover(what);
 
     private void Run()
     {
         Simulation.Trace.Add($"{Simulation.Nodes.Length} nodes, N={Simulation.Ring.Document.Replicas}, {Simulation.Faults}, {Simulation.Watches}");
         if (_hasFeed) StartConsumers();
+        if (_hasFeed) AddLateConsumer();
         var faults = new FaultSchedule(Simulation);
         faults.Begin();
         Every(_writeEvery, () => _isWriting, Write);
@@ -132,30 +146,26 @@ internal sealed class WatchRun
         CloseAll();
     }
 
-    /// <summary>They start in a healthy cluster, because the log of a member that is down at the start counts as a gap.</summary>
+    /// <summary>They start in a healthy cluster. <see cref="AddLateConsumer"/> starts one during the faults.</summary>
     private void StartConsumers()
     {
         var faults = Simulation.Faults;
         Simulation.Faults = Faults.None;
         for (var count = Chance.Between(1, 3); count > 0; count--) AddWatcher(isConsumer: true);
         Simulation.RunUntil(() => _watchers.TrueForAll(watcher => watcher.EstablishedAt is not null), "the consumers have started");
-        Simulation.Wait(50);
+        // A member that is down when a watch begins counts as a gap, unless the feed is clearly older than the watch.
+        Simulation.Wait(7_000);
         Simulation.Faults = faults;
     }
+
+    private void AddLateConsumer() => Simulation.Events.After(Chance.Between(0, 1_000_000), () => AddWatcher(isConsumer: true));
 
     /// <summary>Removes the tombstones, so that only the logs know of the deletions that paused consumers have missed.</summary>
     private void Purge()
     {
-        var ring = Simulation.Ring;
         var rows = RecordCount();
-        foreach (var partition in _keys.Select(key => ring.PartitionOf(Simulation.TokenOf(key))).Distinct())
-        {
-            var leader = Simulation.NodeOf(ring.OwnerIdsOf(partition)[0]);
-            Task? purge = null;
-            leader.Later(10, () => purge = leader.Purger.Purge.RunAsync(partition, PurgeScope.All, default));
-            Simulation.RunUntil(() => purge is { IsCompleted: true }, "the purge has ended");
-        }
-
+        _history.IsPruning = true;
+        Purge(Simulation, _keys);
         if (RecordCount() < rows) Cover("tombstone purged");
         _isPurged = true;
 
@@ -174,9 +184,7 @@ internal sealed class WatchRun
             OnUnlisted = key => _history.OnUnlisted(watcher, key),
             OnReset = reason =>
             {
-                // A member whose join is canceled takes its log with it.
-                if (isConsumer && !Simulation.Checker.Coverage.ContainsKey("join canceled"))
-                    throw new SimulationFault($"{watcher} was reset ({reason}), although its feed has all changes.");
+                if (isConsumer) throw new SimulationFault($"{watcher} was reset ({reason}), although its feed has all changes.");
             },
         };
         var (slowChance, moveChance) = (Chance.OneOf([0, 0, 0.2]), Chance.OneOf([0, 0.05, 0.2]));

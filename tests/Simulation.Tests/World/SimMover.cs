@@ -49,7 +49,7 @@ internal sealed class SimMover
     {
         var report = _moves.Report(_node.Id, _node.Replica.TakenEpoch, _node.Ring, _node.Replica.Hints, _ => isCompared);
         if (!Simulation.HandsOver) report = report with { HoldsOnlyItsOwn = isCompared };
-        var holdsLog = _node.Watches is { HasHandedOver: false } && _node.Ring.IsAboutToLeave(_node.Id);
+        var holdsLog = _node.Watches is { HasHandedOver: false } && _node.Ring.LeaveStageOf(_node.Id) >= LeaveStage.ServesNoReads;
         return holdsLog ? report with { HoldsOnlyItsOwn = false } : report;
     }
 

@@ -64,6 +64,7 @@ internal sealed class Trace
         ReplicaStore store => $"store {Text(store.Key)} {RecordCodec.Decode(store.Record)}{(store.HintFor == default ? "" : $" for {store.HintFor}")}",
         HintSettled settled => $"settled {Text(settled.Key)} for {settled.Target}",
         ChangeSubscribe or ChangeSubscribed or ChangePoll => message.ToString()!,
+        ChangePage page => $"logged {page.Changes.Length} changes through {page.Through}{(page.HasGap ? ", with a gap" : "")}",
         ChangeBatch batch => $"changed {string.Join(' ', batch.Changes.Select(change => Text(change.Key)))} through {batch.Through}",
         ReplicaRefusal refusal => $"refused: {refusal.Reason}",
         _ => message.GetType().Name,

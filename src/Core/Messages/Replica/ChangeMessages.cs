@@ -71,6 +71,12 @@ internal sealed record ChangeReplay(ReadOnlyMemory<byte> Prefix, long After, Rea
 internal sealed record ChangeRead(ReadOnlyMemory<byte> Prefix, ReplicaId Origin, long After, long Until, int Limit) : ChangeRequest
 {
     public KeyPart Part { get; init; }
+
+    /// <summary>
+    /// If the sender has no position, the Unix time in milliseconds after which it needs the changes. The response is then an empty page
+    /// that ends at that time.
+    /// </summary>
+    public long? AfterTime { get; init; }
 }
 
 /// <summary>The response to <see cref="ChangeRead"/>.</summary>

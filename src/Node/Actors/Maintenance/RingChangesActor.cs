@@ -321,7 +321,7 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
     private MoveReport OwnReport()
     {
         var report = _moves.Report(_node.Self, _disk.AppliedRing.Epoch, _node.Ring, _disk.Hints, _repairs.IsComparedSince);
-        var holdsLog = _node.Ring is { } ring && ring.IsAboutToLeave(_node.Self) && !_watches.HasHandedOver;
+        var holdsLog = _node.Ring?.LeaveStageOf(_node.Self) >= LeaveStage.ServesNoReads && !_watches.HasHandedOver;
         return _drain.IsPending || holdsLog ? report with { HoldsOnlyItsOwn = false } : report;
     }
 

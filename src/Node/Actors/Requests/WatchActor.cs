@@ -62,6 +62,7 @@ internal sealed class WatchActor : ActorBase, IWatchPort
             CheckReadiness = () => life.Phase == NodePhase.Stopping ? new NotReady("it is stopping")
                 : node.Ring is null ? new NotReady($"it is waiting for {life.WaitingFor}")
                 : null,
+            IsClockCorrect = () => node.Clocks.CanCheckExpiry,
             TimeoutMilliseconds = (long)node.Settings.RequestTimeout.TotalMilliseconds,
             ExpiryDelayMilliseconds = node.Clocks.ExpiryDelayMilliseconds,
             Meters = node.Meters,

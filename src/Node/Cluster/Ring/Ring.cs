@@ -103,6 +103,9 @@ internal sealed class Ring
     /// </summary>
     public ImmutableArray<OwnerList> OwnerLists { get; }
 
+    /// <summary>The members that receive the writes of some partition.</summary>
+    private HashSet<ReplicaId> WriteOwners => field ??= [.. _writerIds.SelectMany(owners => owners)];
+
     /// <summary>Tells which strong keys are available together.</summary>
     public OwnerSets OwnerSets => field ??= new OwnerSets(this);
 
@@ -280,17 +283,12 @@ internal sealed class Ring
     /// <summary>The state of a replica; null if the replica was never a member.</summary>
     public RingMemberState? StateOf(ReplicaId replica) => _members.TryGetValue(replica, out var member) ? member.State : null;
 
-    /// <summary>True if a member is leaving, and serves no reads anymore. The next ring can remove it.</summary>
-    public bool IsAboutToLeave(ReplicaId member)
+    /// <summary>How far a member's leave has progressed.</summary>
+    public LeaveStage LeaveStageOf(ReplicaId member)
     {
-        if (MemberOf(member) is not { State: RingMemberState.Leaving } leaving) return false;
-        var index = Document.Members.IndexOf(leaving);
-        return !Document.Partitions.Any(partition => partition.Readers.Contains(index));
+        if (StateOf(member) != RingMemberState.Leaving || _partitionsOf.ContainsKey(member)) return LeaveStage.Serving;
+        return WriteOwners.Contains(member) ? LeaveStage.ServesNoReads : LeaveStage.OwnsNothing;
     }
-
-    /// <summary>True if a member is leaving, and no partition needs it as an owner anymore.</summary>
-    public bool IsDeparting(ReplicaId member) => StateOf(member) == RingMemberState.Leaving
-        && !Enumerable.Range(0, Document.Partitions.Length).Any(partition => WriteOwnerIdsOf(partition).Contains(member));
 
     /// <summary>
     /// True if the most recent member with this name has left the ring. Its process may be restarted, as Kubernetes does whenever a pod

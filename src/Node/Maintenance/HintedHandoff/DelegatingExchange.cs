@@ -32,7 +32,7 @@ internal sealed class DelegatingExchange(
         new() { Outcome = ExchangeOutcome.Failed, Refusal = reason, Detail = detail };
 
     private bool IsDelegated(Ring ring, ReplicaId peer) =>
-        ring.MemberOf(peer) is not null && !peers.IsReachable(peer) && ring.IsDeparting(peers.Self);
+        ring.MemberOf(peer) is not null && !peers.IsReachable(peer) && ring.LeaveStageOf(peers.Self) == LeaveStage.OwnsNothing;
 
     private async Task<ExchangeReport> DelegateAsync(
         Ring ring, int partition, ReplicaId target, ExchangeMode mode, CancellationToken cancellation)

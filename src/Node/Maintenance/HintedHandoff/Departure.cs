@@ -14,7 +14,7 @@ internal static class Departure
     /// <summary>True if this node is about to leave, and a member that is down keeps it from replaying a target's hints.</summary>
     public static bool MustDelegate(Ring ring, ReplicaId self, ReplicaId target, HintIndex hints, Func<ReplicaId, bool> isReachable)
     {
-        if (!ring.IsDeparting(self)) return false;
+        if (ring.LeaveStageOf(self) != LeaveStage.OwnsNothing) return false;
         return hints.PartitionsOf(target, ring.Document.Partitions.Length)
             .SelectMany(partition => HintRecipients.Of(ring, partition, target, self))
             .Append(target)

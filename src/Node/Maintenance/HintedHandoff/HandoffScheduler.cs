@@ -24,7 +24,8 @@ internal sealed class HandoffScheduler(HandoffEnvironment environment, HintIndex
     /// current owners.
     /// </summary>
     public bool CanReplayTo(Ring ring, ReplicaId target) =>
-        ring.MemberOf(target) is null || environment.IsReachable(target) || ring.IsDeparting(environment.Self);
+        ring.MemberOf(target) is null || environment.IsReachable(target)
+        || ring.LeaveStageOf(environment.Self) == LeaveStage.OwnsNothing;
 
     /// <summary>Reports to each member whose partitions with hints have changed since its last report.</summary>
     public List<HintStep> StartReports(Ring ring) =>

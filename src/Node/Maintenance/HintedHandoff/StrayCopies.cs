@@ -237,7 +237,7 @@ internal sealed class StrayCopies(HintIndex hints, ReplicaId self, ICopySide sid
             return new ReplicaRefusal(RefusalReason.StaleRing, "the partition's owners have changed");
         given();
         // A departing node may hold the whole partition, which its RangeHandoff drops at once.
-        var isDroppedWhole = ring.IsDeparting(self) && ring.PartitionAt(partition).Phase == MovePhase.None;
+        var isDroppedWhole = ring.LeaveStageOf(self) == LeaveStage.OwnsNothing && ring.PartitionAt(partition).Phase == MovePhase.None;
         if (IsWriter(ring, partition) || isDroppedWhole) return null;
         return await RemoveAsync(ring.RangeOf(partition), before, cancellation).ConfigureAwait(false);
     }
@@ -246,7 +246,7 @@ internal sealed class StrayCopies(HintIndex hints, ReplicaId self, ICopySide sid
     private async Task<ExchangeReport> SendMissingAsync(Ring ring, int partition, ReplicaId recipient, CancellationToken cancellation)
     {
         var partitions = ring.Document.Partitions.Length;
-        if (IsWriter(ring, partition) || ring.IsDeparting(self))
+        if (IsWriter(ring, partition) || ring.LeaveStageOf(self) == LeaveStage.OwnsNothing)
         {
             var report = await exchange.CompareAsync(partition, partitions, recipient, ExchangeMode.Push, cancellation)
                 .ConfigureAwait(false);

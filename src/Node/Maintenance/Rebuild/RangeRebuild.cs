@@ -98,7 +98,11 @@ internal sealed class RangeRebuild(NodeContext node, NodeDisk disk, SendToReplic
         var engine = disk.Stores[store];
         disk.Directory.Epochs.Raise(store, TokenRange.All);
         var upTo = engine.SyncedSequence;
-        foreach (var keys in engine.ReadableKeys(range.From, range.Until).Chunk(ConcurrentWrites))
+        // No other owner has this node's change log, so watchers must learn that it has a gap.
+        if (ChangeRows.Overlap(range.From.Span, range.Until.Span))
+            await disk.Changes.DiscardAsync().WaitAsync(cancellation).ConfigureAwait(false);
+        var readable = engine.ReadableKeys(range.From, range.Until).Where(key => !ChangeRows.Contains(key.Span));
+        foreach (var keys in readable.Chunk(ConcurrentWrites))
         {
             var replies = await Task.WhenAll(keys.Select(key => send(node.Self, new RewriteRequest(key), cancellation)))
                 .ConfigureAwait(false);

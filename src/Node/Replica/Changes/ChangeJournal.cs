@@ -41,6 +41,8 @@ internal sealed class ChangeJournal(ReplicaId origin, long id)
     public bool IsOutdated(JournalMark row, long now) =>
         EndOffset - row.Offset > LimitBytes || now - row.Time > Retention.TotalMilliseconds;
 
+    public bool HasOutdatedRow(long now) => First is { } first && IsOutdated(first, now);
+
     /// <summary>Adds a change to the current row, which <see cref="EndRow"/> must then add to the same batch.</summary>
     public void Add(WriteBatch batch, long time, long position, ReadOnlySpan<byte> key, ulong hash)
     {

@@ -31,6 +31,7 @@ internal sealed class ChangeLog : IChangeSink
     private readonly LoggedPrefixes _logged;
     private readonly ChangeSessions _sessions;
     private readonly CommitOrder _commits;
+    private readonly InheritedLogs _inherited;
     private readonly ChangeLogUpkeep _upkeep;
     private readonly ChangeLogReader _reader;
     private readonly List<LoggedPrefix> _matches = [];
@@ -45,12 +46,16 @@ internal sealed class ChangeLog : IChangeSink
         _environment = environment;
         _logged = new LoggedPrefixes(environment.Self, environment.Settings);
         _sessions = new ChangeSessions(environment, _logged);
-        _upkeep = new ChangeLogUpkeep(environment, _logged, _lock, () => _commits!.Published);
-        _commits = new CommitOrder(_sessions, Math.Max((long)environment.Start << CounterBits, _upkeep.Load(ring)));
+        _inherited = new InheritedLogs(environment, _lock);
+        var coverage = new StoredCoverage(environment, _logged, _lock);
+        Load(coverage, ring);
+        var lastPosition = _logged.Journals.Max(journal => journal.LastPosition);
+        _commits = new CommitOrder(_sessions, Math.Max((long)environment.Start << CounterBits, lastPosition));
+        _upkeep = new ChangeLogUpkeep(environment, _logged, _lock, _commits, coverage, _inherited);
         _reader = new ChangeLogReader(environment, _logged, _lock);
         _ring = ring;
         // A member that has crashed just after it joined has logged all its changes, although it has not saved that yet.
-        var hasJustJoined = ring?.StateOf(environment.Self) == RingMemberState.Joining && !_upkeep.HasSavedBefore
+        var hasJustJoined = ring?.StateOf(environment.Self) == RingMemberState.Joining && !coverage.HasSavedBefore
             && GatedFeature.Feeds.IsEnabledIn(ring.Document);
         lock (_lock) UseFeeds(hasJustJoined);
     }
@@ -154,7 +159,7 @@ internal sealed class ChangeLog : IChangeSink
                     _reader.Export(export, respond);
                     break;
                 case ChangeImport import when _ring?.MemberOf(_environment.Self) is { TakesShare: true }:
-                    _upkeep.Import(import, respond);
+                    _inherited.Import(import, respond);
                     break;
                 default:
                     respond(Lost);
@@ -172,6 +177,36 @@ internal sealed class ChangeLog : IChangeSink
             _logged.Sweep(_environment.Now);
             _upkeep.Start();
             UpdateActivity();
+        }
+    }
+
+    /// <summary>
+    /// Gives up the changes logged so far, and the inherited logs, so that reads report a gap instead of omitting changes. Rows of the log
+    /// that were committed before this call may be dropped once it has completed.
+    /// </summary>
+    /// <exception cref="StorageException">The first store does not accept writes.</exception>
+    public Task DiscardAsync()
+    {
+        lock (_lock) return _upkeep.DiscardAsync();
+    }
+
+    private void Load(StoredCoverage coverage, Ring? ring)
+    {
+        var (store, self) = (_environment.Store, _environment.Self);
+        try
+        {
+            foreach (var (origin, journal) in store.Journals())
+            {
+                if (origin != self) _inherited.Load(origin);
+                else if (journal is not (ChangeRows.StateJournal or ChangeRows.CoverageJournal))
+                    store.Load(self, _logged.JournalOf(journal));
+            }
+
+            coverage.Load(ring);
+        }
+        catch (Exception e) when (ChangeStore.IsDiskFailure(e))
+        {
+            // The coverage stays invalid. The other owners' logs make up for this one.
         }
     }
 
@@ -214,9 +249,10 @@ internal sealed class ChangeLog : IChangeSink
     {
         if (_ring?.MemberOf(_environment.Self) is { } member)
         {
-            _logged.Declare(_ring.Document.Feeds, isNewMember ? LoggedPrefixes.Beginning : _commits.NextPosition());
+            if (isNewMember) _logged.Declare(_ring.Document.Feeds, LoggedPrefixes.Beginning, time: 0);
+            else _logged.Declare(_ring.Document.Feeds, _commits.NextPosition(), _environment.WallTime);
             // Idle sessions learn of the new position too, so that their tokens lie within the new feeds.
-            _commits.End(_commits.Begin());
+            _commits.PublishPosition();
             // A member that joins does not know yet which prefixes are watched, so it logs all of them for one resume window.
             if (isNewMember && member.State == RingMemberState.Joining && _sessions.IsEmpty)
             {

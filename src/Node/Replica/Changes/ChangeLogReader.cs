@@ -14,31 +14,23 @@ internal sealed class ChangeLogReader(ChangeLogEnvironment environment, LoggedPr
         if (request.Origin != environment.Self)
         {
             Run(() => ReadFormerMember(request), respond);
-            return;
         }
-
-        var covering = logged.Match(request.Prefix, []);
-        if (covering.Count == 0)
+        else if (request.AfterTime is { } time)
+        {
+            var coverage = Covering(request).Select(prefix => prefix.Coverage).ToList();
+            Run(() => Locate(request, time, coverage), respond);
+        }
+        else if (Choose(request) is not { } prefix)
         {
             respond(ChangeLog.Lost);
-            return;
         }
-
-        // Of the prefixes that reach back far enough, the one with the smallest journal has the fewest other changes.
-        var prefix = covering.MinBy(prefix => (Math.Max(prefix.CompleteAfter, request.After), prefix.Journal.Bytes))!;
-        if (prefix.Journal.LastPosition <= request.After)
+        else if (prefix.Journal.LastPosition <= request.After)
         {
             respond(new ChangePage([], request.Until) { HasGap = prefix.CompleteAfter > request.After });
-            return;
         }
-
-        Run(ReadOwn, respond);
-
-        ReplicaReply ReadOwn()
+        else
         {
-            var page = environment.Store.Read(request, prefix.Journal.Id);
-            // Rows may have been removed during the read.
-            lock (logLock) return Marked(page, request, prefix.IsRetired ? request.Until : prefix.CompleteAfter);
+            Run(() => ReadOwn(request, prefix), respond);
         }
     }
 
@@ -50,11 +42,43 @@ internal sealed class ChangeLogReader(ChangeLogEnvironment environment, LoggedPr
         ? page
         : page with { HasGap = true, Through = Math.Max(page.Through, Math.Min(completeAfter, request.Until)) };
 
+    private IEnumerable<LoggedPrefix> Covering(ChangeRead request) => logged.Match(request.Prefix, []).Where(prefix => !prefix.IsRetired);
+
+    /// <summary>Of the prefixes that reach back far enough, the one with the smallest journal has the fewest other changes.</summary>
+    private LoggedPrefix? Choose(ChangeRead request) =>
+        Covering(request).MinBy(prefix => (Math.Max(prefix.CompleteAfter, request.After), prefix.Journal.Bytes));
+
+    private ChangePage ReadOwn(ChangeRead request, LoggedPrefix prefix)
+    {
+        while (true)
+        {
+            var page = environment.Store.Read(request, prefix.Journal.Id);
+            lock (logLock)
+            {
+                // Rows may have been removed during the read. Another journal, such as a feed's, may still have their changes.
+                var completeAfter = prefix.IsRetired ? request.Until : prefix.CompleteAfter;
+                if (completeAfter <= request.After || Choose(request) is not { } other || other.CompleteAfter > request.After)
+                    return Marked(page, request, completeAfter);
+                prefix = other;
+            }
+        }
+    }
+
+    /// <summary>Returns an empty page that ends at a time. The next read notices any rows that were removed meanwhile.</summary>
+    private ReplicaReply Locate(ChangeRead request, long time, List<Coverage> covering)
+    {
+        if (covering.Where(coverage => coverage.CompleteAfterTime <= time).ToList() is not [var (journal, _, after, _), ..])
+            return ChangeLog.Lost;
+        var position = environment.Store.PositionAt(request.Origin, journal, time, after, request.Until);
+        return new ChangePage([], position) { NextTime = time };
+    }
+
     private ReplicaReply ReadFormerMember(ChangeRead request)
     {
         var store = environment.Store;
         var covering = store.CoverageOf(request.Origin).Where(coverage => request.Prefix.Span.StartsWith(coverage.Prefix.Span)).ToList();
         if (covering.Count == 0) return ChangeLog.Lost;
+        if (request.AfterTime is { } time) return Locate(request, time, covering);
         var best = covering.MinBy(coverage => coverage.CompleteAfter);
         var page = store.Read(request, best.Journal);
         // The state is the first row that is deleted when the log expires.

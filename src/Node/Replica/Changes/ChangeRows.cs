@@ -11,7 +11,17 @@ namespace AkkaKv.Node;
 internal readonly record struct JournalMark(long Time, long Offset);
 
 /// <summary>A journal has every change of a prefix after a position.</summary>
-internal readonly record struct Coverage(long Journal, ReadOnlyMemory<byte> Prefix, long CompleteAfter);
+/// <param name="Journal">The journal's ID.</param>
+/// <param name="Prefix">The prefix.</param>
+/// <param name="CompleteAfter">The position.</param>
+/// <param name="CompleteAfterTime">The time of that position, in Unix milliseconds. It is known only for feeds.</param>
+internal readonly record struct Coverage(long Journal, ReadOnlyMemory<byte> Prefix, long CompleteAfter, long CompleteAfterTime)
+{
+    public const long UnknownTime = long.MaxValue;
+}
+
+/// <summary>A change in a journal's row, whose memory its key shares.</summary>
+internal readonly record struct LoggedChange(long Position, ReadOnlyMemory<byte> Key, ulong Hash, long Time);
 
 /// <summary>The state of one member's log.</summary>
 /// <param name="Start">The start of the node that last wrote the log.</param>
@@ -32,6 +42,9 @@ internal static class ChangeRows
     /// <summary>Differs from the versions of hints.</summary>
     private const byte Version = 3;
 
+    /// <summary>The version of a coverage that has a time.</summary>
+    private const byte TimedVersion = 4;
+
     private const int MarkBytes = 1 + (2 * sizeof(long));
     private const int ChangeHeaderBytes = sizeof(uint) + sizeof(ulong) + sizeof(ushort);
 
@@ -44,6 +57,10 @@ internal static class ChangeRows
     private static int KeyBytes => Start.Length + (3 * sizeof(long));
 
     public static bool Contains(ReadOnlySpan<byte> row) => row.Length == KeyBytes && row.StartsWith(Start);
+
+    /// <summary>True if [from, until) may contain rows of the log. An empty bound means none.</summary>
+    public static bool Overlap(ReadOnlySpan<byte> from, ReadOnlySpan<byte> until) =>
+        from.SequenceCompareTo(End) < 0 && (until.IsEmpty || until.SequenceCompareTo(Start) > 0);
 
     public static byte[] KeyOf(ReplicaId origin, long journal, long position)
     {
@@ -72,9 +89,19 @@ internal static class ChangeRows
     public static byte[] CoverageKeyOf(ReplicaId origin, long journal, ReadOnlySpan<byte> prefix) =>
         KeyOf(origin, CoverageJournal, (long)(XxHash3.HashToUInt64(prefix) + (ulong)journal) & long.MaxValue);
 
-    public static byte[] ValueOf(Coverage coverage) => [.. Numbers(coverage.Journal, coverage.CompleteAfter), .. coverage.Prefix.Span];
+    public static byte[] ValueOf(Coverage coverage)
+    {
+        var numbers = Numbers(coverage.Journal, coverage.CompleteAfter, coverage.CompleteAfterTime);
+        return [TimedVersion, .. numbers.AsSpan(1), .. coverage.Prefix.Span];
+    }
 
-    public static Coverage ReadCoverage(ReadOnlySpan<byte> value) => new(Number(value, 0), value[MarkBytes..].ToArray(), Number(value, 1));
+    public static Coverage ReadCoverage(ReadOnlySpan<byte> value)
+    {
+        var (journal, position) = (Number(value, 0), Number(value, 1));
+        return value[0] == TimedVersion
+            ? new Coverage(journal, value[(MarkBytes + sizeof(long))..].ToArray(), position, Number(value, 2))
+            : new Coverage(journal, value[MarkBytes..].ToArray(), position, Coverage.UnknownTime);
+    }
 
     /// <summary>Begins the value of a journal's row.</summary>
     public static void WriteMark(IBufferWriter<byte> value, JournalMark mark)
@@ -96,8 +123,8 @@ internal static class ChangeRows
         value.Advance(ChangeHeaderBytes + key.Length);
     }
 
-    /// <summary>Decodes a journal's row. The keys share memory with it.</summary>
-    public static IEnumerable<CommittedChange> ReadChanges(long lastPosition, ReadOnlyMemory<byte> value)
+    /// <summary>Decodes a journal's row.</summary>
+    public static IEnumerable<LoggedChange> ReadChanges(long lastPosition, ReadOnlyMemory<byte> value)
     {
         var time = ReadMark(value.Span).Time;
         for (var rest = value[MarkBytes..]; !rest.IsEmpty;)
@@ -105,7 +132,7 @@ internal static class ChangeRows
             var before = (uint)lastPosition - BinaryPrimitives.ReadUInt32LittleEndian(rest.Span);
             var hash = BinaryPrimitives.ReadUInt64LittleEndian(rest.Span[sizeof(uint)..]);
             var length = BinaryPrimitives.ReadUInt16LittleEndian(rest.Span[(ChangeHeaderBytes - sizeof(ushort))..]);
-            yield return new CommittedChange(lastPosition - before, rest.Slice(ChangeHeaderBytes, length), hash) { Time = time };
+            yield return new LoggedChange(lastPosition - before, rest.Slice(ChangeHeaderBytes, length), hash, time);
             rest = rest[(ChangeHeaderBytes + length)..];
         }
     }
@@ -126,7 +153,8 @@ internal static class ChangeRows
         for (var i = 0; i < numbers.Length; i++) BinaryPrimitives.WriteInt64LittleEndian(value[(1 + (i * sizeof(long)))..], numbers[i]);
     }
 
-    private static long Number(ReadOnlySpan<byte> value, int index) => value.Length > (index + 1) * sizeof(long) && value[0] == Version
-        ? BinaryPrimitives.ReadInt64LittleEndian(value[(1 + (index * sizeof(long)))..])
-        : throw new InvalidDataException("A row of the change log has an unknown format.");
+    private static long Number(ReadOnlySpan<byte> value, int index) =>
+        value.Length > (index + 1) * sizeof(long) && value[0] is Version or TimedVersion
+            ? BinaryPrimitives.ReadInt64LittleEndian(value[(1 + (index * sizeof(long)))..])
+            : throw new InvalidDataException("A row of the change log has an unknown format.");
 }

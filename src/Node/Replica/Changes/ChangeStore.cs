@@ -4,10 +4,13 @@ using AkkaKv.Storage;
 
 namespace AkkaKv.Node;
 
-/// <summary>Reads the rows of the change log from a node's stores, on the calling thread. Thread-safe.</summary>
+/// <summary>Reads and deletes the rows of the change log in a node's stores. It reads on the calling thread. Thread-safe.</summary>
 /// <remarks>A journal's row is in the store whose commit it describes. All other rows are in the first store.</remarks>
 internal sealed class ChangeStore(ImmutableArray<IStorageEngine> stores)
 {
+    /// <summary>The maximum number of rows in a batch that deletes rows or saves coverage.</summary>
+    public const int BatchRows = 4_096;
+
     private const int PageBytes = 256 * 1024;
 
     /// <summary>Bounds the work for a page that may turn out empty.</summary>
@@ -59,6 +62,21 @@ internal sealed class ChangeStore(ImmutableArray<IStorageEngine> stores)
     public JournalMark? FirstOf(ReplicaId origin, long journal, long after) =>
         RowsOf(origin, journal, after).Select(row => (JournalMark?)ChangeRows.ReadMark(row.Value.Span)).FirstOrDefault();
 
+    /// <summary>Returns the position after which a journal's changes are later than a time, in Unix milliseconds.</summary>
+    /// <remarks>A binary search between <paramref name="after"/> and <paramref name="until"/>.</remarks>
+    public long PositionAt(ReplicaId origin, long journal, long time, long after, long until)
+    {
+        while (after < until)
+        {
+            var middle = after + ((until - after) / 2);
+            var isLater = FirstOf(origin, journal, middle) is not { } next || next.Time > time;
+            if (isLater) until = middle;
+            else after = middle + 1;
+        }
+
+        return after;
+    }
+
     /// <summary>Reads the changes that a request asks for from one journal.</summary>
     public ChangePage Read(ChangeRead request, long journal)
     {
@@ -74,8 +92,8 @@ internal sealed class ChangeStore(ImmutableArray<IStorageEngine> stores)
                     return new ChangePage(changes.ToImmutable(), through) { NextTime = Math.Max(1, change.Time) };
                 through = change.Position;
                 if (!change.Key.Span.StartsWith(request.Prefix.Span) || !request.Part.Contains(change.Key.Span)) continue;
-                changes.Add(change with { Key = change.Key.ToArray() });
-                bytes += ChangeSession.BytesOf(change);
+                changes.Add(new CommittedChange(change.Position, change.Key.ToArray(), change.Hash) { Time = change.Time });
+                bytes += ChangeSession.BytesOf(changes[^1]);
             }
 
             scanned += row.Value.Length;
@@ -94,5 +112,28 @@ internal sealed class ChangeStore(ImmutableArray<IStorageEngine> stores)
                 .TakeWhile(row => (bytes += ChangeRows.BytesOf(row.Value.Span)) <= PageBytes)
                 .Select(row => new ChangeLogRow(row.Key.ToArray(), row.Value.ToArray())),
         ];
+    }
+
+    /// <summary>Deletes the rows of a journal that are after one position and up to another.</summary>
+    public async Task DeleteAsync(ReplicaId origin, long journal, long after, long through)
+    {
+        var from = RowKey.After(ChangeRows.KeyOf(origin, journal, after));
+        var until = RowKey.After(ChangeRows.KeyOf(origin, journal, through));
+        foreach (var store in stores) await DeleteAsync(store, from, until).ConfigureAwait(false);
+    }
+
+    /// <summary>Deletes an origin's rows in the first store, in order, from a journal on.</summary>
+    public Task DeleteAsync(ReplicaId origin, long fromJournal) =>
+        DeleteAsync(stores[0], ChangeRows.KeyOf(origin, fromJournal, 0), ChangeRows.EndOf(origin, ChangeRows.CoverageJournal));
+
+    private static async Task DeleteAsync(IStorageEngine store, byte[] from, byte[] until)
+    {
+        while (store.Scan(from, until).Take(BatchRows).Select(row => row.Key.ToArray()).ToList() is [.., var last] keys)
+        {
+            var batch = new WriteBatch();
+            foreach (var key in keys) batch.Delete(key);
+            await store.CommitAsync(batch).ConfigureAwait(false);
+            from = RowKey.After(last);
+        }
     }
 }

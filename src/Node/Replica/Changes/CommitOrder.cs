@@ -36,6 +36,9 @@ internal sealed class CommitOrder(ChangeSessions sessions, long position)
         while (_pending.TryPeek(out var first) && first.HasEnded) Publish(_pending.Dequeue());
     }
 
+    /// <summary>Lets idle sessions advance to the last assigned position, although no change has it.</summary>
+    public void PublishPosition() => End(Begin());
+
     /// <summary>Runs an action once the commits that have begun are published.</summary>
     public void AfterPending(Action then)
     {

@@ -12,13 +12,16 @@ internal sealed class LoggedPrefix(ChangeJournal journal, ReadOnlyMemory<byte> p
     /// <summary>The journal has every change of the prefix after this position.</summary>
     public long CompleteAfter { get; set; }
 
+    /// <inheritdoc cref="Coverage.CompleteAfterTime"/>
+    public long CompleteAfterTime { get; set; } = Coverage.UnknownTime;
+
     /// <summary>True if it is no longer needed. It is still logged until its coverage has been deleted from the disk.</summary>
     public bool IsRetired { get; set; }
 
     /// <summary>For a watched prefix without a session, since when it has had none, in monotonic milliseconds.</summary>
     public LinkedListNode<(LoggedPrefix Prefix, long At)>? Abandoned { get; set; }
 
-    public Coverage Coverage => new(journal.Id, prefix, CompleteAfter);
+    public Coverage Coverage => new(journal.Id, prefix, CompleteAfter, CompleteAfterTime);
 }
 
 /// <summary>Decides which prefixes a node logs, and in which journals. It does no I/O. Not thread-safe.</summary>
@@ -68,6 +71,7 @@ internal sealed class LoggedPrefixes
     public void Restore(Coverage coverage, long now)
     {
         var prefix = Add(JournalOf(coverage.Journal), coverage.Prefix, coverage.CompleteAfter);
+        prefix.CompleteAfterTime = coverage.CompleteAfterTime;
         _unsaved.Remove(prefix);
         if (prefix.Journal == Watches) prefix.Abandoned = _abandoned.AddLast((prefix, now));
         else prefix.Journal.LimitBytes = long.MaxValue;
@@ -88,14 +92,16 @@ internal sealed class LoggedPrefixes
     /// <summary>Starts and stops the feeds.</summary>
     /// <param name="feeds">All feeds.</param>
     /// <param name="position">The position after which a new feed is complete.</param>
-    public void Declare(IReadOnlyCollection<Feed> feeds, long position)
+    /// <param name="time">The time of that position, in Unix milliseconds.</param>
+    public void Declare(IReadOnlyCollection<Feed> feeds, long position, long time)
     {
         foreach (var dropped in _feeds.Where(logged => !feeds.Any(feed => feed.Id == logged.Journal.Id))) Retire(dropped);
         foreach (var feed in feeds)
         {
             var journal = JournalOf(feed.Id);
             (journal.Retention, journal.LimitBytes) = (feed.Retention, feed.LimitBytes);
-            if (!_feeds.Exists(logged => logged.Journal == journal)) Add(journal, feed.Prefix.AsMemory(), position);
+            if (_feeds.Exists(logged => logged.Journal == journal)) continue;
+            Add(journal, feed.Prefix.AsMemory(), position).CompleteAfterTime = time;
         }
     }
 
@@ -129,12 +135,19 @@ internal sealed class LoggedPrefixes
         while (_abandoned.First is { Value: var first } && now - first.At >= _settings.ResumeWindow.TotalMilliseconds) Retire(first.Prefix);
     }
 
-    /// <summary>Records that a journal is about to lose the changes of a prefix up to a position.</summary>
-    public void Truncate(LoggedPrefix prefix, long position)
+    /// <summary>Records that a journal is about to lose the changes of a prefix up to a position, which has a time.</summary>
+    public void Truncate(LoggedPrefix prefix, long position, long time)
     {
         if (position <= prefix.CompleteAfter) return;
         prefix.CompleteAfter = position;
+        prefix.CompleteAfterTime = Math.Max(prefix.CompleteAfterTime, time);
         _unsaved.Add(prefix);
+    }
+
+    /// <summary>Truncates all prefixes at a position that no change has reached.</summary>
+    public void Restart(long position, long time)
+    {
+        foreach (var prefix in _watched.Values.Concat(_feeds)) Truncate(prefix, position, time);
     }
 
     /// <summary>Returns the prefixes whose coverage must be written or, if they are retired, deleted.</summary>

@@ -69,12 +69,12 @@ internal sealed class KeyResolver(WatchEnvironment environment, WatchScheduler s
 
     /// <summary>Reads a key once. The read begins after this call.</summary>
     /// <param name="key">The key.</param>
-    /// <param name="sources">Members that may hold a newer state than the others.</param>
+    /// <param name="logged">The records that members have logged, at most one for each. The result includes them.</param>
     /// <param name="then">Receives the result or the failure.</param>
-    public void Read(ReadOnlyMemory<byte> key, IEnumerable<ReplicaId> sources, Action<ResolvedKey?, RequestFailure?> then)
+    public void Read(ReadOnlyMemory<byte> key, List<ChangeReport> logged, Action<ResolvedKey?, RequestFailure?> then)
     {
         var pending = PendingOf(key);
-        pending.Sources.AddRange(sources);
+        if (!IsAgreed(key, logged)) pending.Sources.AddRange(logged.Select(entry => entry.Source));
         pending.Callers.Add(then);
         Schedule(pending);
     }
@@ -136,8 +136,7 @@ internal sealed class KeyResolver(WatchEnvironment environment, WatchScheduler s
     private void Begin(PendingKey pending)
     {
         var read = new KeyRead(pending, [.. pending.Reports], [.. pending.Callers], NextStamp());
-        ImmutableArray<ReplicaId> sources =
-            [.. pending.Reports.Select(report => report.Source).Union(pending.Sources).Where(source => Ring.MemberOf(source) is not null)];
+        var sources = SourcesOf(pending);
         pending.Clear();
         if (read.Callers.Length == 0 && !listener.IsWatched(pending.Key))
         {
@@ -154,6 +153,10 @@ internal sealed class KeyResolver(WatchEnvironment environment, WatchScheduler s
             else End(read, response);
         });
     }
+
+    private ImmutableArray<ReplicaId> SourcesOf(PendingKey pending) => pending is { Reports: [], Sources: [] }
+        ? []
+        : [.. pending.Reports.Select(report => report.Source).Union(pending.Sources).Where(source => Ring.MemberOf(source) is not null)];
 
     /// <summary>The router forwards the read to the owner that runs the key's consensus rounds.</summary>
     private void ReadThroughRouter(KeyRead read) => scheduler.Route(new Get(read.Pending.Key), response => End(read, response switch
@@ -208,6 +211,11 @@ internal sealed class KeyResolver(WatchEnvironment environment, WatchScheduler s
         _coveredOrder.Enqueue(hash);
         if (_coveredOrder.Count > CoveredLimit) _covered.Remove(_coveredOrder.Dequeue());
     }
+
+    /// <summary>True if all entries have one record, which a majority holds. A read of any majority then finds it.</summary>
+    private bool IsAgreed(ReadOnlyMemory<byte> key, List<ChangeReport> logged) =>
+        logged is [{ Hash: not 0 and var hash }, ..] && logged.TrueForAll(entry => entry.Hash == hash)
+        && IsMajority(key, logged, _ => true);
 
     private bool IsMajority(ReadOnlyMemory<byte> key, List<ChangeReport> reports, Func<ChangeReport, bool> counts)
     {

@@ -25,7 +25,7 @@ internal sealed class LogHandover(WatchEnvironment environment, WatchScheduler s
     public void UseRing(Ring ring)
     {
         _ring = ring;
-        if (!ring.IsAboutToLeave(environment.Self)) (IsDone, _attempts) = (false, 0);
+        if (ring.LeaveStageOf(environment.Self) == LeaveStage.Serving) (IsDone, _attempts) = (false, 0);
         else if (!IsDone && !_isRunning) Begin();
     }
 

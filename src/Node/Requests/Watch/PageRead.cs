@@ -16,8 +16,8 @@ internal sealed class PageRead(WatchContext context, WatchTopic topic, PageQuery
     private readonly Dictionary<int, (ResolvedKey? Key, RequestFailure? Failure)> _results = [];
     private readonly List<ResolvedKey> _keys = [];
 
-    /// <summary>The candidates in order, each with the members that have logged a change of it.</summary>
-    private OrderedDictionary<ReadOnlyMemory<byte>, List<ReplicaId>> _candidates = new(KeyComparer.Instance);
+    /// <summary>The candidates in order, each with the last entry of every member that has logged a change of it.</summary>
+    private OrderedDictionary<ReadOnlyMemory<byte>, List<ChangeReport>> _candidates = new(KeyComparer.Instance);
 
     /// <summary>For a listing, the first key that the candidates do not cover; empty if they reach the end.</summary>
     private ReadOnlyMemory<byte> _next;
@@ -69,7 +69,7 @@ internal sealed class PageRead(WatchContext context, WatchTopic topic, PageQuery
         {
             End(new WatchPage([]) { Failure = Overloaded.Of(OverloadReason.Watches, 500) });
         }
-        else if (LogGaps.AreTooMany(replay.WithGaps(NowSeconds), context.Ring, context.Environment.Self))
+        else if (context.Gaps.AreTooMany(replay.WithGaps(NowSeconds)))
         {
             End(new WatchPage([]));
         }
@@ -101,8 +101,8 @@ internal sealed class PageRead(WatchContext context, WatchTopic topic, PageQuery
         while (_started < Math.Min(_candidates.Count, KeyLimit) && _started - _finished < Math.Min(WindowLimit, 4 + _finished))
         {
             var index = _started++;
-            var (key, sources) = _candidates.GetAt(index);
-            context.Resolver.Read(key, sources, (resolved, error) =>
+            var (key, entries) = _candidates.GetAt(index);
+            context.Resolver.Read(key, entries, (resolved, error) =>
             {
                 _results.Add(index, (resolved, error));
                 if (!_isDone) Advance();

@@ -33,6 +33,14 @@ internal sealed record PrefixToken : ResumeToken
     /// <summary>About when the oldest change that the watcher lacks was committed, in Unix seconds. It only serves to report lag.</summary>
     public required long Time { get; init; }
 
+    /// <summary>
+    /// When the watch began, in Unix milliseconds; 0 if the clock was wrong. It stands in for the positions that are unknown, and reads as
+    /// 0 once there are none, so that the tokens of different watchers become equal.
+    /// </summary>
+    public long StartTime { get => HasUnknownPosition ? field : 0; init; }
+
+    public bool HasUnknownPosition => Positions.Any(entry => entry.Position == MemberPosition.Unknown);
+
     public KeyPart Part { get; init; }
 
     /// <summary>The members whose logs have recently lacked changes that the watcher needed (<see cref="LogGaps"/>), ascending.</summary>
@@ -47,6 +55,7 @@ internal sealed record PrefixToken : ResumeToken
     public bool Equals(PrefixToken? other) => other is not null
         && (Configuration, KnownMembers, Replicas, NextExpiry, Time, Part, GapTime)
             == (other.Configuration, other.KnownMembers, other.Replicas, other.NextExpiry, other.Time, other.Part, other.GapTime)
+        && StartTime == other.StartTime
         && Positions.AsSpan().SequenceEqual(other.Positions.AsSpan())
         && Gaps.AsSpan().SequenceEqual(other.Gaps.AsSpan())
         && ListFrom.HasValue == other.ListFrom.HasValue

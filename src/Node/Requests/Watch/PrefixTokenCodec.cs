@@ -29,6 +29,7 @@ internal static class PrefixTokenCodec
         from = from[..Math.Min(from.Length, ListFromBytes)];
         Write(token.ListFrom is null ? 0 : from.Length + 1);
         writer.Write(from.Span);
+        if (token.HasUnknownPosition) Write(token.StartTime);
 
         void Write(params ReadOnlySpan<long> numbers)
         {
@@ -56,7 +57,7 @@ internal static class PrefixTokenCodec
             var gapTime = Number(ResolvedKey.Never);
             ImmutableArray<int> gaps = [.. Enumerable.Range(0, Small(bytes.Length)).Select(_ => Small(knownMembers - 1))];
             var fromBytes = Small(ListFromBytes + 1);
-            return new PrefixToken
+            var token = new PrefixToken
             {
                 Configuration = configuration,
                 KnownMembers = knownMembers,
@@ -69,6 +70,7 @@ internal static class PrefixTokenCodec
                 Gaps = gaps,
                 ListFrom = fromBytes == 0 ? default(ReadOnlyMemory<byte>?) : reader.ReadBytes(fromBytes - 1),
             };
+            return token.HasUnknownPosition ? token with { StartTime = Number(ResolvedKey.Never) } : token;
         }
         catch (Exception e) when (e is EndOfStreamException or FormatException)
         {

@@ -13,11 +13,10 @@ namespace AkkaKv.Node;
 internal sealed class PrefixWatcher(WatchContext context, WatchTopic topic, WatchKeys request, ResumeToken? token, IWatchConsumer consumer)
     : Watcher(context, topic, request, consumer)
 {
+    private readonly TokenCheckpoints _checkpoints = new(topic);
+
     /// <summary>The changes that the consumer has; null before a new watch or a reset has joined.</summary>
     private PrefixToken? _position = token as PrefixToken;
-
-    /// <summary>A later position, which becomes valid once the watcher has passed an event.</summary>
-    private (PrefixToken Position, long Event)? _checkpoint;
 
     /// <summary>The reset that the consumer has not received yet.</summary>
     private WatchResetReason? _reset = token is ListingToken ? WatchResetReason.TokenExpired : null;
@@ -55,7 +54,7 @@ internal sealed class PrefixWatcher(WatchContext context, WatchTopic topic, Watc
         if (_replay is null && _cursor < Topic.Events.Evicted) SkipEvents(WatchResetReason.SlowConsumer);
         if (_replay is null && _version != Topic.Positions.Version) BeginReplay(WatchResetReason.ChangesLost);
         if (!_isJoined) Serve();
-        else if (_replay is { } replay) RequestPage(new Replay(_position!, replay.Until));
+        else if (_replay is { } replay) RequestPage(new Replay(_position!, replay.Until) { Part = Request.Part });
         else if (!SendEvents() && _position!.ListFrom is { } from) RequestPage(new Listing(from) { Part = Request.Part });
     }
 
@@ -89,14 +88,15 @@ internal sealed class PrefixWatcher(WatchContext context, WatchTopic topic, Watc
 
     protected override string NextToken()
     {
-        Checkpoint();
+        AdvancePosition();
         return _position is null || _isResetting ? Topic.ListingToken : Topic.Format(_position);
     }
 
     /// <summary>Returns true if a batch was sent.</summary>
     private bool Join()
     {
-        (_isJoined, _replay, _checkpoint, _replayNumber) = (true, null, null, 0);
+        (_isJoined, _replay, _replayNumber) = (true, null, 0);
+        _checkpoints.Clear();
         if (_position is { } resumed)
         {
             if (resumed.Configuration == Topic.Configuration) SkipEvents(WatchResetReason.TokenExpired);
@@ -141,8 +141,9 @@ internal sealed class PrefixWatcher(WatchContext context, WatchTopic topic, Watc
     private void BeginReplay(WatchResetReason reasonIfLost)
     {
         if (!_isJoined) return;
-        Checkpoint();
-        (_replay, _checkpoint) = ((Topic.Positions.ReceivedSince(_version), Topic.Positions.Version, reasonIfLost), null);
+        AdvancePosition();
+        _checkpoints.Clear();
+        _replay = (Topic.Positions.ReceivedSince(_version), Topic.Positions.Version, reasonIfLost);
         if (_replayNumber == 0) _replayNumber = Context.Resolver.NextStamp();
     }
 
@@ -162,28 +163,10 @@ internal sealed class PrefixWatcher(WatchContext context, WatchTopic topic, Watc
         return false;
     }
 
-    /// <summary>
-    /// Advances the position past the events that the watcher has passed. If a later event has replaced one of them, a later change has
-    /// caused that event, so a replay from the position delivers the key too.
-    /// </summary>
-    private void Checkpoint()
+    private void AdvancePosition()
     {
-        if (!_isJoined || _replay is not null || _version == TopicPositions.NoVersion) return;
-        if (_cursor == Topic.Events.End)
-        {
-            (_position, _checkpoint) = (Topic.Advance(_position!, _version), null);
-        }
-        else if (_checkpoint is not { } checkpoint)
-        {
-            _checkpoint = (Topic.Advance(_position!, _version), Topic.Events.End);
-        }
-        else if (_cursor >= checkpoint.Event)
-        {
-            // A listing may have delivered further values since the checkpoint, whose expiries only the current position includes.
-            var expiry = checkpoint.Position.ListFrom is null ? ResolvedKey.Never : _position!.NextExpiry;
-            var later = checkpoint.Position with { ListFrom = _position!.ListFrom };
-            (_position, _checkpoint) = (later with { NextExpiry = Math.Min(later.NextExpiry, expiry) }, null);
-        }
+        if (_isJoined && _replay is null && _version != TopicPositions.NoVersion)
+            _position = _checkpoints.Advance(_position!, _cursor, _version);
     }
 
     private ImmutableArray<WatchEvent> InPart(ImmutableArray<WatchEvent> events) => Request.Part.IsWhole

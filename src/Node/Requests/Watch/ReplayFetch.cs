@@ -12,29 +12,36 @@ internal sealed class ReplayFetch(WatchContext context, WatchTopic topic, Replay
 {
     private const int MinimumChanges = 16;
 
+    /// <summary>Allows for the difference between the clocks of two members.</summary>
+    private const long ClockMarginMilliseconds = 5 * ClockMonitor.ToleranceMilliseconds;
+
     private readonly Ring _ring = context.Ring;
     private readonly List<int> _formerMembers = [];
 
     /// <summary>The members that have not said whether they have inherited a log.</summary>
     private readonly HashSet<ReplicaId> _silent = [];
     private ReplayPage _page = null!;
-    private int _limit;
     private int _pending;
     private bool _isOverloaded;
 
     private WatchEnvironment Environment => context.Environment;
 
+    /// <summary>The number of changes to request from each member: twice its share of a page, but little more than a page.</summary>
+    public static int LimitOf(Ring ring, int pageKeys)
+    {
+        var share = 2.0 * ring.OwnerLists.Max(list => list.Owners.Length) / ring.Members.Count();
+        return Math.Max(Math.Min(MinimumChanges, pageKeys), (int)(Math.Min(share, 1.25) * pageKeys));
+    }
+
     public void Begin()
     {
         var since = replay.Since.WithMembersOf(_ring);
         _page = new ReplayPage(since, _ring);
-        // Each member has its share of the changes. The limit allows for twice that.
-        var share = 2.0 * _ring.OwnerLists.Max(list => list.Owners.Length) / context.Feeds.All.Length;
-        _limit = Math.Max(Math.Min(MinimumChanges, Environment.PageKeys), (int)(Math.Min(share, 1.5) * Environment.PageKeys));
         foreach (var (index, position) in since.Positions.Where(entry => entry.Member < _ring.Document.Members.Length))
         {
             var member = _ring.Document.Members[index];
-            if (!member.IsPresent) FetchFormer(index, member.ReplicaId, position);
+            if (member.IsJoinCanceled) _page.Add(index, new ChangePage([], position));
+            else if (!member.IsPresent) FetchFormer(index, member.ReplicaId, position);
             else if (replay.Until.TryGetValue(member.ReplicaId, out var until)) Fetch(index, member.ReplicaId, position, until);
         }
 
@@ -47,7 +54,7 @@ internal sealed class ReplayFetch(WatchContext context, WatchTopic topic, Replay
     {
         if (position >= until || !topic.IsConfirmedBy(member)) return;
         if (!Environment.CanReach(member)) context.Feeds.Resubscribe(topic, member);
-        else if (position == MemberPosition.Unknown || !Environment.KeepsChanges(member)) _page.Add(index, Gap(until));
+        else if (!CanLocate(position) || !Environment.KeepsChanges(member)) _page.Add(index, Gap(until));
         else Send(member, RequestOf(member, position, until), OnResponse);
 
         void OnResponse(IProtocolMessage response)
@@ -62,7 +69,7 @@ internal sealed class ReplayFetch(WatchContext context, WatchTopic topic, Replay
     private void FetchFormer(int index, ReplicaId origin, long position)
     {
         _page.Add(index, Gap(position));
-        if (position == MemberPosition.Unknown) return;
+        if (!CanLocate(position)) return;
         _formerMembers.Add(index);
         var request = RequestOf(origin, position, long.MaxValue);
         foreach (var member in topic.Members)
@@ -78,8 +85,15 @@ internal sealed class ReplayFetch(WatchContext context, WatchTopic topic, Replay
         }
     }
 
+    /// <summary>A member that was down when the watch began can find the position in a feed by its time.</summary>
+    private bool CanLocate(long position) => position != MemberPosition.Unknown || replay.Since.StartTime > ClockMarginMilliseconds;
+
     private ChangeRead RequestOf(ReplicaId origin, long after, long until) =>
-        new(topic.Filter.Key, origin, after, until, _limit) { Part = replay.Since.Part };
+        new(topic.Filter.Key, origin, after, until, context.ReplayLimit)
+        {
+            Part = replay.Since.Part,
+            AfterTime = after == MemberPosition.Unknown ? replay.Since.StartTime - ClockMarginMilliseconds : null,
+        };
 
     private void Send(ReplicaId member, ChangeRead request, Action<IProtocolMessage> onResponse)
     {
@@ -95,7 +109,7 @@ internal sealed class ReplayFetch(WatchContext context, WatchTopic topic, Replay
     private void End()
     {
         // The missing logs may be on a member that is down, so they are worth waiting for if the alternative is a reset.
-        if (_silent.Count > 0 && !_isOverloaded && LogGaps.AreTooMany(_page.WithGaps(nowSeconds: 0), _ring, Environment.Self))
+        if (_silent.Count > 0 && !_isOverloaded && context.Gaps.AreTooMany(_page.WithGaps(nowSeconds: 0)))
         {
             _formerMembers.ForEach(_page.PostponeIfMissing);
             foreach (var member in _silent) context.Feeds.Resubscribe(topic, member);

@@ -24,16 +24,17 @@ internal sealed class ReplayPage(PrefixToken since, Ring ring)
         if (_pages[member] is { HasGap: true, Changes.IsEmpty: true, IsEnd: true }) _pages.Remove(member);
     }
 
-    /// <summary>The changed keys, oldest first, each with the members that have logged it.</summary>
-    public OrderedDictionary<ReadOnlyMemory<byte>, List<ReplicaId>> Candidates(int limit)
+    /// <summary>The changed keys, oldest first, each with the members' entries for it.</summary>
+    public OrderedDictionary<ReadOnlyMemory<byte>, List<ChangeReport>> Candidates(int limit)
     {
-        var candidates = new OrderedDictionary<ReadOnlyMemory<byte>, List<ReplicaId>>(KeyComparer.Instance);
+        var candidates = new OrderedDictionary<ReadOnlyMemory<byte>, List<ChangeReport>>(limit, KeyComparer.Instance);
         var heads = new PriorityQueue<(int Member, int Index), (long Time, int Member)>();
         foreach (var member in _pages.Keys) Enqueue(member, 0);
         // The merge ends where a page does, unless that page has no further changes.
         while (candidates.Count < limit && heads.TryDequeue(out var head, out _) && head.Index < _pages[head.Member].Changes.Length)
         {
-            candidates.TryAdd(_pages[head.Member].Changes[head.Index].Key, []);
+            var key = _pages[head.Member].Changes[head.Index].Key;
+            if (!candidates.ContainsKey(key)) candidates.Add(key, []);
             Enqueue(head.Member, head.Index + 1);
         }
 
@@ -42,7 +43,10 @@ internal sealed class ReplayPage(PrefixToken since, Ring ring)
             var source = ring.Document.Members[member].ReplicaId;
             foreach (var change in page.Changes)
             {
-                if (candidates.TryGetValue(change.Key, out var sources) && !sources.Contains(source)) sources.Add(source);
+                if (!candidates.TryGetValue(change.Key, out var entries)) continue;
+                // A member's later record includes its earlier ones.
+                if (entries is [.., var last] && last.Source == source) last.Hash = change.Hash;
+                else entries.Add(new ChangeReport(source, change.Key, change.Hash));
             }
         }
 

@@ -32,15 +32,18 @@ internal sealed class WatchContext
 
     public Ring Ring => Resolver.Ring;
 
-    /// <summary>The number of replicas in this node's data center.</summary>
-    public int LocalReplicas { get; private set; }
+    public LogGaps Gaps { get; private set; } = null!;
+
+    /// <summary>The number of changes that a replay requests from each member for one page.</summary>
+    public int ReplayLimit { get; private set; }
 
     public Guid ClusterId => Ring.Document.ClusterId;
 
     public void UseRing(Ring ring)
     {
         Resolver.Ring = ring;
-        LocalReplicas = LogGaps.ReplicasOf(ring, Environment.Self);
+        Gaps = new LogGaps(ring, Environment.Self);
+        ReplayLimit = ReplayFetch.LimitOf(ring, Environment.PageKeys);
         Feeds.UseRing(ring);
     }
 }

@@ -36,6 +36,9 @@ internal sealed record WatchEnvironment(
     /// <summary>Whether the first node, a peer, has recently reported that it can reach the second.</summary>
     public Func<ReplicaId, ReplicaId, bool> IsReachableFrom { get; init; } = (_, _) => false;
 
+    /// <summary>Whether the wall clock agrees with those of the peers.</summary>
+    public Func<bool> IsClockCorrect { get; init; } = () => true;
+
     /// <summary>Why the node cannot serve watches; null if it can.</summary>
     public Func<NotReady?> CheckReadiness { get; init; } = () => null;
 

@@ -4,14 +4,16 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>Identifies a page of a topic's keys. Callers whose queries are equal can share a read.</summary>
-internal abstract record PageQuery;
+internal abstract record PageQuery
+{
+    /// <summary>The keys of a prefix that the page can have.</summary>
+    public KeyPart Part { get; init; }
+}
 
 /// <summary>A page of the existing keys.</summary>
 /// <param name="From">The inclusive lower bound; empty for the first page.</param>
 internal sealed record Listing(ReadOnlyMemory<byte> From) : PageQuery
 {
-    public KeyPart Part { get; init; }
-
     /// <summary>Also reads the keys whose values have expired since this Unix time, in milliseconds; null for none.</summary>
     public long? ExpiredSince { get; init; }
 

@@ -91,7 +91,8 @@ internal sealed class WatchTopic(WatchContext context, KeyFilter filter, EventBu
         Configuration = Configuration,
         Positions = Positions.Current(),
         KnownMembers = context.Ring.Document.Members.Length,
-        Replicas = context.LocalReplicas,
+        Replicas = context.Gaps.Replicas,
+        StartTime = context.Environment.IsClockCorrect() ? context.Environment.WallTime : 0,
         NextExpiry = Expiries.Earliest,
         Time = context.Environment.WallTime / 1_000,
         Part = part,
@@ -105,8 +106,8 @@ internal sealed class WatchTopic(WatchContext context, KeyFilter filter, EventBu
         var now = context.Environment.WallTime / 1_000;
         token = token with { Positions = Positions.Advance(token.Positions, version), NextExpiry = Expiries.Earliest, Time = now };
         if (version != Positions.Version) return token;
-        if (token.Replicas != context.LocalReplicas) token = token with { Replicas = context.LocalReplicas };
-        return token.Gaps.IsEmpty ? token : LogGaps.Forget(token, context.Ring, now, Positions.AreAllLocalMembersReporting);
+        if (token.Replicas != context.Gaps.Replicas) token = token with { Replicas = context.Gaps.Replicas };
+        return token.Gaps.IsEmpty || !Positions.AreAllLocalMembersReporting() ? token : context.Gaps.Forget(token, now);
     }
 
     /// <summary>Formats a token. Watchers that keep up have equal ones.</summary>

@@ -23,7 +23,7 @@ internal sealed class LeaveDrain(NodeContext node)
     public void Use(Ring ring)
     {
         if (node.Settings.DrainTime == TimeSpan.Zero || ring.MemberOf(node.Self) is null) return;
-        if (!ring.IsAboutToLeave(node.Self)) Volatile.Write(ref _startedAt, NotDraining);
+        if (ring.LeaveStageOf(node.Self) == LeaveStage.Serving) Volatile.Write(ref _startedAt, NotDraining);
         else if (!HasBegun) Volatile.Write(ref _startedAt, node.Time.GetTimestamp());
     }
 }

@@ -149,6 +149,49 @@ public sealed class ChangeLogTests : IAsyncLifetime
         if (!hasGap) Assert.Equal(["a1", "a2"], KeysOf(page.Changes));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Discarded_changes_should_be_reported_as_a_gap(bool restarts)
+    {
+        var start = await SubscribeAsync(1, "a");
+        await CommitAsync(1, "a1");
+
+        var discarded = _log.DiscardAsync();
+        await RunBackgroundAsync();
+        await discarded;
+        await _stores[1].DropRangeAsync(ChangeRows.Start, ChangeRows.End);
+        var later = await SubscribeAsync(2, "a");
+        await CommitAsync(1, "a2");
+        if (restarts) _log = Open(start: 2);
+
+        Assert.True((await ReadAsync("a", start)).HasGap);
+        var page = await ReadAsync("a", later);
+        Assert.Equal((false, "a2"), (page.HasGap, Assert.Single(KeysOf(page.Changes))));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Feed_should_serve_a_read_when_the_watched_prefix_is_retired(bool isDuringRead)
+    {
+        var feed = new Feed(Id: 2, Prefix: [], TimeSpan.FromHours(1), Feed.MinimumLimitBytes);
+        _log.UseRing(new Ring(Rings.Of(Self, new(8), new(9)) with { Feeds = [feed] }));
+        var start = await SubscribeAsync(1, "a");
+        await CommitAsync(0, "a1", "b1");
+        await SweepAsync(TimeSpan.FromMilliseconds(ChangeSessions.TimeoutMilliseconds));
+        _time.Advance(Settings.ResumeWindow);
+
+        if (!isDuringRead) _log.Sweep();
+        var replies = new List<ReplicaReply>();
+        _log.Handle(new ChangeRead(Bytes("a"), Self, start, long.MaxValue, Limit: 10), replies.Add);
+        if (isDuringRead) _log.Sweep();
+        await RunBackgroundAsync();
+
+        var page = Assert.IsType<ChangePage>(Assert.Single(replies));
+        Assert.Equal((false, "a1"), (page.HasGap, Assert.Single(KeysOf(page.Changes))));
+    }
+
     [Fact]
     public async Task Ingestion_of_a_watched_key_should_be_refused()
     {

@@ -63,6 +63,32 @@ public sealed class DamageTests
         await RepairedAsync(cluster[0], "one", "it was started again");
     }
 
+    [Fact]
+    public async Task Repair_that_drops_rows_of_the_change_log_should_leave_a_gap()
+    {
+        await using var cluster = await TestCluster.StartAsync(hocon: Bare);
+        await cluster.Http.PostAsync("/cluster/plan:feed?prefix=key-&retention=3600", "");
+        await cluster.Http.PostAsync("/cluster/commit", "");
+        var (disk, self) = (cluster[0].Running.Parts.Disk, cluster[0].Running.Parts.Context.Self);
+        await Eventually.HoldsAsync(() => new ChangeStore(disk.Stores).CoverageOf(self).Any(), "n1 logs the feed");
+        var feed = new ChangeStore(disk.Stores).CoverageOf(self).Single();
+        await FillAsync(cluster, "one");
+        Assert.Equal((false, Keys), await ReadLogAsync());
+
+        disk.Lost[0].Add(new LostRange(ChangeRows.KeyOf(self, feed.Journal, 0), ChangeRows.EndOf(self, feed.Journal), "a test", IsDamaged: true));
+
+        await Eventually.HoldsAsync(() => disk.Lost[0].IsEmpty, "n1 has dropped the range");
+        Assert.Equal((true, 0), await ReadLogAsync());
+
+        async Task<(bool HasGap, int Changes)> ReadLogAsync()
+        {
+            var reply = new TaskCompletionSource<ReplicaReply>(TaskCreationOptions.RunContinuationsAsynchronously);
+            disk.Changes.Handle(new ChangeRead(feed.Prefix, self, feed.CompleteAfter, long.MaxValue, Limit: 1_000), reply.SetResult);
+            var page = Assert.IsType<ChangePage>(await reply.Task);
+            return (page.HasGap, page.Changes.Length);
+        }
+    }
+
     /// <summary>Corrupts each kind of file of a stopped node in turn.</summary>
     [Fact]
     public async Task Bit_flip_in_any_file_should_be_repaired_without_a_wrong_read()

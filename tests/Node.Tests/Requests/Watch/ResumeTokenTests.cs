@@ -60,6 +60,16 @@ public sealed class ResumeTokenTests
         Assert.Null(ResumeToken.Parse(new KeyToken(1).Format(Cluster, Key), Cluster, Prefix));
     }
 
+    [Theory]
+    [InlineData(MemberPosition.Unknown, 1_800_000_000_123)]
+    [InlineData(4, 0)]
+    public void Token_should_keep_its_start_time_while_a_position_is_unknown(long position, long startTime)
+    {
+        var text = (TokenOf(3, position) with { StartTime = 1_800_000_000_123 }).Format(Cluster, Prefix);
+
+        Assert.Equal(startTime, Assert.IsType<PrefixToken>(ResumeToken.Parse(text, Cluster, Prefix)).StartTime);
+    }
+
     [Fact]
     public void Truncated_or_changed_token_should_be_rejected()
     {

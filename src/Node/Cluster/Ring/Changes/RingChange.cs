@@ -92,7 +92,7 @@ internal static class RingChange
         RingMember Kept(RingMember member, int index) => member.State switch
         {
             RingMemberState.Leaving => member with { State = RingMemberState.Member },
-            RingMemberState.Joining when !owners.Contains(index) => member with { State = RingMemberState.Removed },
+            RingMemberState.Joining when !owners.Contains(index) => member with { State = RingMemberState.Removed, IsJoinCanceled = true },
             _ => member,
         };
         var next = ring with { Epoch = epoch, Members = [.. ring.Members.Select(Kept)], Partitions = partitions };

@@ -156,7 +156,7 @@ internal sealed class AgreedReadOperation(Coordinator coordinator, ulong ticket,
         var purgeNumber = _records.Min(read => read.Response.PurgeNumber);
         var merged = Merge();
         var result = Present(merged, purgeNumber);
-        if (merged is null || result is RequestFailure)
+        if (merged is null || result is RequestFailure || AreRecordsEqual())
         {
             RespondAndEnd(result);
             return;
@@ -185,9 +185,16 @@ internal sealed class AgreedReadOperation(Coordinator coordinator, ulong ticket,
         Advance();
     }
 
-    private Record? Merge() => _records.Select(read => read.Response).Where(record => record.Hash != 0).DistinctBy(record => record.Hash)
-        .Select(record => RecordCodec.Decode(record.Record))
-        .Aggregate(default(Record), (merged, next) => merged is null ? next : Record.Merge(merged, next));
+    /// <summary>True in the usual case, in which the majority that has responded needs no write-back.</summary>
+    private bool AreRecordsEqual() => _records.TrueForAll(read => read.Response.Hash == _records[0].Response.Hash);
+
+    private Record? Merge()
+    {
+        if (_records is [{ Response: { Hash: not 0 } first }, ..] && AreRecordsEqual()) return RecordCodec.Decode(first.Record);
+        return _records.Select(read => read.Response).Where(record => record.Hash != 0).DistinctBy(record => record.Hash)
+            .Select(record => RecordCodec.Decode(record.Record))
+            .Aggregate(default(Record), (merged, next) => merged is null ? next : Record.Merge(merged, next));
+    }
 
     private ClientReply Present(Record? merged, ulong purgeNumber)
     {
