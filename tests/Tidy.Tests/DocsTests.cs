@@ -45,13 +45,34 @@ public partial class DocsTests
     }
 
     [Theory]
-    [InlineData("README.md", "tests/Example/Program.cs")]
     [InlineData("docs/reference/storage.md", "tests/Storage.Tests/StorageExample.cs")]
     public void Page_should_show_the_example_that_is_compiled(string page, string source)
     {
         var example = File.ReadAllText(Path.Combine(Repository.Root, source)).Trim();
         Assert.Contains(example, File.ReadAllText(Path.Combine(Repository.Root, page)), StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void Code_in_the_readme_and_the_recipes_should_come_from_a_linked_sample()
+    {
+        var snippets = (
+            from page in Repository.Files("docs/recipes", ".md").Append(Path.Combine(Repository.Root, "README.md"))
+            from block in _pages[page].Descendants<FencedCodeBlock>()
+            where block.Info == "csharp"
+            select (Page: page, Line: block.Line + 1, Code: TrimLines(block.Lines.ToString()))).ToList();
+
+        Assert.NotEmpty(snippets);
+        Violations.AssertNone(
+            from snippet in snippets
+            where !SamplesOf(snippet.Page).Any(sample => sample.Contains(snippet.Code, StringComparison.Ordinal))
+            select $"{Repository.Relative(snippet.Page)}:{snippet.Line} is not an excerpt of a sample that the page links to.");
+    }
+
+    private static string TrimLines(string code) => string.Join('\n', code.Split('\n').Select(line => line.Trim()));
+
+    private IEnumerable<string> SamplesOf(string page) => Repository.Files("samples", ".cs")
+        .Intersect(LinksOf(page).Select(link => link.File))
+        .Select(path => TrimLines(File.ReadAllText(path)));
 
     private IEnumerable<(string File, string Anchor)> LinksOf(string page) =>
         from link in _pages[page].Descendants<LinkInline>()
