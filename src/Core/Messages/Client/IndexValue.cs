@@ -55,7 +55,8 @@ public sealed class IndexValue : IEquatable<IndexValue>
     public static IndexValue FromString(string value)
     {
         var utf8 = UnicodeText.ToUtf8(value, nameof(value));
-        return new IndexValue($"\"{JsonEncodedText.Encode(utf8, JavaScriptEncoder.UnsafeRelaxedJsonEscaping)}\"", IndexTerm.OfString(utf8)!);
+        return new IndexValue(
+            $"\"{JsonEncodedText.Encode(utf8, JavaScriptEncoder.UnsafeRelaxedJsonEscaping)}\"", IndexTerm.OfString(utf8)!);
     }
 
     /// <summary>Reads a JSON string, number or Boolean.</summary>

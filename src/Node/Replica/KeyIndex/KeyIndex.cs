@@ -114,7 +114,7 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
         _state?.FieldOf(index) is { } field ? FieldIndexStatus.Of(field, entries) : new FieldIndexStatus(0, 0);
 
     /// <summary>
-    /// Sets the field indexes. REQUIRES: each batch that is not visible yet notes its changes to all of them. Never blocks. Call it before
+    /// Sets the field indexes. Each batch that is not visible yet must note its changes to all of them. Never blocks. Call it before
     /// <see cref="Start"/> too, which drops the others.
     /// </summary>
     public void Declare(ImmutableArray<FieldIndex> indexes)
