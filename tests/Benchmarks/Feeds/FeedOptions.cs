@@ -7,9 +7,9 @@ internal sealed record FeedOptions
 {
     public const string Usage = """
         feeds [--rounds N] [--seconds N] [--warm-up N] [--keys N] [--only PART] [--program PATH] [--first-port N] [--json FILE] [--directory DIR]
-          --rounds      Number of rounds; each measurement runs once per round (default 5)
-          --seconds     Measurement time of the puts (default 2)
-          --warm-up     Seconds of puts before the first round (default 30)
+          --rounds      Number of rounds; each measurement runs once per round (default 10)
+          --seconds     Measurement time of the puts (default 1)
+          --warm-up     Seconds of puts before the first round (default 70)
           --keys        Number of keys that a consumer catches up with, and that the larger resumed prefix has (default 100000)
           --only        Run only one part: puts, catch-up or resume
           --program     The akkakv executable or akkakv.dll to measure (default: this build)
@@ -18,11 +18,11 @@ internal sealed record FeedOptions
           --directory   Data directory (default: the temporary directory)
         """;
 
-    public int Rounds { get; init; } = 5;
+    public int Rounds { get; init; } = 10;
 
-    public int Seconds { get; init; } = 2;
+    public int Seconds { get; init; } = 1;
 
-    public int WarmUpSeconds { get; init; } = 30;
+    public int WarmUpSeconds { get; init; } = 70;
 
     public int Keys { get; init; } = 100_000;
 

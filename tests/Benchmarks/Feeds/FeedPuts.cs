@@ -50,10 +50,11 @@ internal sealed class FeedPuts(FeedCluster cluster, Report report, FeedOptions o
         [
             new(name, steady.DonePerSecond, "ops/s", MoreIsBetter: true),
             new($"{name}: server CPU", steady.Used.ServerCpuSeconds * 1e6 / Math.Max(1, steady.Done), "µs/op", MoreIsBetter: false),
-            new($"{name}: logged changes", PerPut("akkakv_feed_size_bytes"), "B/op", MoreIsBetter: false),
             new($"{name}: syncs", 1_000 * PerPut("akkakv_storage_log_syncs_total"), "per 1,000", MoreIsBetter: false),
         ];
         foreach (var figure in figures) report.Add(Table, system, figure);
+        if (system == FeedSuite.Feed)
+            report.Add(Table, system, new Figure($"{name}: logged changes", PerPut("akkakv_feed_size_bytes"), "B/op", MoreIsBetter: false));
 
         double PerPut(string metric) =>
             (after.GetValueOrDefault(metric) - before.GetValueOrDefault(metric)) / Math.Max(1, result.Start.Done + steady.Done);
