@@ -6,8 +6,8 @@ namespace AkkaKv.Protocol;
 
 /// <summary>The field of a JSON value that an index covers, such as <c>$.customer.id</c>, <c>$['first name']</c> or <c>$</c>.</summary>
 /// <remarks>
-/// As in the lax mode of SQL/JSON, an array stands for its elements wherever the path meets one. <c>[*]</c> is therefore optional. Paths
-/// that select the same field are equal.
+/// An array stands for its elements wherever the path meets one, and so does a nested array. <c>[*]</c> is therefore optional. Paths that
+/// select the same field are equal.
 /// </remarks>
 internal sealed class FieldPath : IEquatable<FieldPath>
 {

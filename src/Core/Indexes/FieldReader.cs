@@ -51,16 +51,17 @@ internal static class FieldReader
         _ => path.Names.IsEmpty && (value.StartsWith("true"u8) || value.StartsWith("false"u8)),
     };
 
-    /// <summary>Reads one value, or each element of an array.</summary>
+    /// <summary>Reads one value, or each element of an array and of the arrays in it.</summary>
     private static void ReadElements(ref Utf8JsonReader reader, ReadOnlySpan<byte[]> names, List<byte[]> terms)
     {
-        if (reader.TokenType != JsonTokenType.StartArray)
+        var openArrays = 0;
+        do
         {
-            ReadValue(ref reader, names, terms);
-            return;
+            if (reader.TokenType == JsonTokenType.StartArray) openArrays++;
+            else if (reader.TokenType == JsonTokenType.EndArray) openArrays--;
+            else ReadValue(ref reader, names, terms);
         }
-
-        while (reader.Read() && reader.TokenType != JsonTokenType.EndArray) ReadValue(ref reader, names, terms);
+        while (openArrays > 0 && reader.Read());
     }
 
     private static void ReadValue(ref Utf8JsonReader reader, ReadOnlySpan<byte[]> names, List<byte[]> terms)
@@ -95,16 +96,6 @@ internal static class FieldReader
 
     private static bool MayOccur(ReadOnlySpan<byte> name, ReadOnlySpan<byte> rest) => rest.IndexOf(name) >= 0 || rest.Contains((byte)'\\');
 
-    private static bool HasName(ref Utf8JsonReader reader, ReadOnlySpan<byte> name)
-    {
-        try
-        {
-            return reader.ValueTextEquals(name);
-        }
-        catch (InvalidOperationException)
-        {
-            // The property's name has an escaped surrogate without its partner.
-            return false;
-        }
-    }
+    private static bool HasName(ref Utf8JsonReader reader, ReadOnlySpan<byte> name) =>
+        (!reader.ValueIsEscaped || JsonEscapes.AreUnicode(reader.ValueSpan)) && reader.ValueTextEquals(name);
 }

@@ -55,16 +55,9 @@ internal static class IndexTerm
 
     private static byte[]? OfEscapedString(ref Utf8JsonReader reader)
     {
+        if (!JsonEscapes.AreUnicode(reader.ValueSpan) || !Utf8.IsValid(reader.ValueSpan)) return null;
         var text = new byte[reader.ValueSpan.Length];
-        try
-        {
-            return OfString(text.AsSpan(0, reader.CopyString(text)));
-        }
-        catch (InvalidOperationException)
-        {
-            // The string has an escaped surrogate without its partner.
-            return null;
-        }
+        return OfString(text.AsSpan(0, reader.CopyString(text)));
     }
 
     /// <summary>Normalizes a valid JSON number to 0.DIGITS × 10^EXPONENT, without leading or trailing zeros.</summary>

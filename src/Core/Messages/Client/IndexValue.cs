@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using System.Numerics;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 
@@ -42,10 +43,10 @@ public sealed class IndexValue : IEquatable<IndexValue>
     public static implicit operator IndexValue(decimal value) => FromJson(value.ToString(CultureInfo.InvariantCulture));
 
     /// <summary>Converts a finite number to the digits that System.Text.Json writes for it.</summary>
-    public static implicit operator IndexValue(float value) => FromJson(value.ToString(CultureInfo.InvariantCulture));
+    public static implicit operator IndexValue(float value) => FromFloatingPoint(value);
 
     /// <summary>Converts a finite number to the digits that System.Text.Json writes for it.</summary>
-    public static implicit operator IndexValue(double value) => FromJson(value.ToString(CultureInfo.InvariantCulture));
+    public static implicit operator IndexValue(double value) => FromFloatingPoint(value);
 
     /// <summary>Converts a Boolean.</summary>
     public static implicit operator IndexValue(bool value) => FromJson(value ? "true" : "false");
@@ -54,15 +55,19 @@ public sealed class IndexValue : IEquatable<IndexValue>
     /// <exception cref="ArgumentException">The string is not valid Unicode.</exception>
     public static IndexValue FromString(string value)
     {
+        ArgumentNullException.ThrowIfNull(value);
         var utf8 = UnicodeText.ToUtf8(value, nameof(value));
-        return new IndexValue(
-            $"\"{JsonEncodedText.Encode(utf8, JavaScriptEncoder.UnsafeRelaxedJsonEscaping)}\"", IndexTerm.OfString(utf8)!);
+        var escaped = JsonEncodedText.Encode(utf8, JavaScriptEncoder.UnsafeRelaxedJsonEscaping);
+        return new IndexValue($"\"{escaped}\"", IndexTerm.OfString(utf8)!);
     }
 
     /// <summary>Reads a JSON string, number or Boolean.</summary>
     /// <exception cref="ArgumentException">The text is anything else.</exception>
-    public static IndexValue FromJson(string json) =>
-        TryFromJson(json) ?? throw new ArgumentException("An index has only JSON strings, numbers and Booleans.", nameof(json));
+    public static IndexValue FromJson(string json)
+    {
+        ArgumentNullException.ThrowIfNull(json);
+        return TryFromJson(json) ?? throw new ArgumentException("An index has only JSON strings, numbers and Booleans.", nameof(json));
+    }
 
     /// <summary>
     /// Reads a value as the HTTP API and the CLI do. A JSON number, Boolean or quoted string means that value. Any other text is a string.
@@ -103,4 +108,9 @@ public sealed class IndexValue : IEquatable<IndexValue>
             return null;
         }
     }
+
+    private static IndexValue FromFloatingPoint<T>(T value)
+        where T : IFloatingPoint<T> => T.IsFinite(value)
+        ? FromJson(value.ToString(null, CultureInfo.InvariantCulture))
+        : throw new ArgumentException("An index has only finite numbers. For a range without a bound, pass null.", nameof(value));
 }
