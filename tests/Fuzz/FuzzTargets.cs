@@ -25,6 +25,11 @@ internal static class FuzzTargets
         ["resp"] = () => new RespTarget(),
         ["redis-commands"] = () => new KeyCommandTarget(),
         ["collection-parts"] = () => new CollectionPartTarget(),
+        ["field-path"] = () => new FieldPathTarget(),
+        ["field-reader"] = () => new FieldReaderTarget(),
+        ["field-entries"] = () => new FieldEntriesTarget(),
+        ["index-terms"] = () => new IndexTermTarget(),
+        ["term-range"] = () => new TermRangeTarget(),
     };
 
     public static IEnumerable<string> Names => All.Keys;
