@@ -15,6 +15,7 @@ using AkkaKv.Benchmarks;
 // dotnet run -c Release --project tests/Benchmarks -- collections [--rounds N] [--seconds N] [--steady MINUTES] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- transactions [--rounds N] [--seconds N] [--churn MINUTES] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- mergeable [--rounds N] [--seconds N] [--only TEXT] [--json FILE]
+// dotnet run -c Release --project tests/Benchmarks -- indexes [--rows N] [--systems A,B] [--memory MIB] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- limits [--only A,B] [--percent N,M] [--program PATH] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- fairness [--only INTERFACE] [--release PATH] [--json FILE]
 // dotnet run -c Release --project tests/Benchmarks -- latency [--events A,B] [--release PATH] [--etcd] [--plot FILE] [--json FILE]
@@ -38,6 +39,7 @@ return args switch
     ["collections", .. var rest] => await CollectionSuite.RunAsync(CollectionOptions.Parse(rest)),
     ["transactions", .. var rest] => await TransactionSuite.RunAsync(TransactionOptions.Parse(rest)),
     ["mergeable", .. var rest] => await MergeableSuite.RunAsync(MergeableOptions.Parse(rest)),
+    ["indexes", .. var rest] => await IndexSuite.RunAsync(IndexOptions.Parse(rest)),
     ["fairness", .. var rest] => await FairnessSuite.RunAsync(FairnessOptions.Parse(rest)),
     [QuietUser.Verb] => await QuietUser.RunChildAsync(),
     ["latency", .. var rest] => await LatencySuite.RunAsync(LatencyOptions.Parse(rest)),
@@ -76,6 +78,7 @@ static int Usage()
     Console.Error.WriteLine(RespOptions.Usage);
     Console.Error.WriteLine(TransactionOptions.Usage);
     Console.Error.WriteLine(MergeableOptions.Usage);
+    Console.Error.WriteLine(IndexOptions.Usage);
     Console.Error.WriteLine(CollectionOptions.Usage);
     Console.Error.WriteLine(LimitOptions.Usage);
     Console.Error.WriteLine(FairnessOptions.Usage);

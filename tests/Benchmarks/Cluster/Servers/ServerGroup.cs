@@ -18,6 +18,10 @@ internal abstract class ServerGroup : IAsyncDisposable
 
     public long MemoryBytes => _processes.Sum(process => process.MemoryBytes);
 
+    public long LargestPeakMemoryBytes => _processes.Max(process => process.PeakMemoryBytes);
+
+    public long ReadBytes => _processes.Sum(process => process.ReadBytes);
+
     public long WrittenBytes => _processes.Sum(process => process.WrittenBytes);
 
     public bool IsAlive => !_processes.Any(process => process.HasExited);

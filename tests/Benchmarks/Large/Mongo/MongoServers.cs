@@ -6,12 +6,12 @@ using MongoDB.Driver;
 namespace AkkaKv.Benchmarks;
 
 /// <summary>A MongoDB replica set of three members, with default settings apart from the size of the cache.</summary>
-internal sealed class MongoServers(string folder) : ServerGroup
+internal sealed class MongoServers(string folder, int? firstPort) : ServerGroup
 {
     private const int Members = 3;
     private const string SetName = "benchmark";
 
-    private readonly int _firstPort = LoopbackPorts.Reserve(Members);
+    private readonly int _firstPort = firstPort ?? LoopbackPorts.Reserve(Members);
 
     public List<ServerProcess> Running { get; } = [];
 
@@ -21,9 +21,9 @@ internal sealed class MongoServers(string folder) : ServerGroup
 
     private IEnumerable<string> Hosts => Enumerable.Range(_firstPort, Members).Select(port => $"127.0.0.1:{Text(port)}");
 
-    public static async Task<MongoServers> StartAsync(string folder, double cacheGigabytes, CancellationToken stop)
+    public static async Task<MongoServers> StartAsync(string folder, double cacheGigabytes, CancellationToken stop, int? firstPort = null)
     {
-        var group = new MongoServers(folder);
+        var group = new MongoServers(folder, firstPort);
         await StartedAsync(group, () =>
         {
             for (var member = 0; member < Members; member++)
