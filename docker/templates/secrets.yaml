@@ -4,7 +4,7 @@
   {{- /* Without an API server, lookup returns nothing, not even an empty list. Every rendering would then replace the secrets. */ -}}
   {{- $generates = not (empty (lookup "apps/v1" "StatefulSet" .Release.Namespace "")) -}}
   {{- if not $generates -}}
-# No secrets were generated, because Helm cannot see whether they exist. Create them as docs/operate/kubernetes.md describes, or set
+# No secrets were generated, because Helm cannot see whether they exist. Create them as docker/kubernetes/README.md describes, or set
 # secrets.generate=true for the first installation only.
   {{- end -}}
 {{- end -}}

@@ -143,7 +143,7 @@ public sealed partial class OverlayTests : IDisposable
     [ProgramFact("kustomize")]
     public async Task Overlay_of_the_manual_should_combine_components_in_another_namespace()
     {
-        var manual = Example().Match(Files.Text("docs/operate/kubernetes.md")).Groups[1].Value;
+        var manual = Example().Match(Files.Text("docker/kubernetes/README.md")).Groups[1].Value;
         Assert.Contains("components/users", manual, StringComparison.Ordinal);
 
         var made = await _folder.BuildAsync(_folder.Overlay("ours", $"{manual}namespace: elsewhere\n"));

@@ -11,7 +11,7 @@ public sealed partial class VersionTests
     [Fact]
     public void Version_should_exceed_that_of_every_release()
     {
-        var releases = ReleaseHeading().Matches(File.ReadAllText(Path.Combine(Command.Repository, "docs", "changelog.md")));
+        var releases = ReleaseRow().Matches(File.ReadAllText(Path.Combine(Command.Repository, "docs", "changelog.md")));
 
         Assert.Equal(ReleasedBuild.All.Select(commit => commit[..7]), releases.Select(release => release.Groups["commit"].Value[..7]).Reverse());
         Assert.All(releases, release => Assert.True(
@@ -26,6 +26,6 @@ public sealed partial class VersionTests
         Assert.InRange(Version.Parse(UpgradeLevel.Latest.Version), new Version(0, 3, 0), Current);
     }
 
-    [GeneratedRegex(@"^## (?<version>\d+\.\d+\.\d+) \(commit (?<commit>[0-9a-f]{7,})\)$", RegexOptions.Multiline)]
-    private static partial Regex ReleaseHeading();
+    [GeneratedRegex(@"^\| (?<version>\d+\.\d+\.\d+)[^|]*\| `(?<commit>[0-9a-f]{7,})` \|$", RegexOptions.Multiline)]
+    private static partial Regex ReleaseRow();
 }

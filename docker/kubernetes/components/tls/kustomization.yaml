@@ -1,4 +1,4 @@
-# Enables TLS between nodes and for HTTP. The akkakv-tls secret must contain tls.crt, tls.key and ca.crt (docs/operate/kubernetes.md).
+# Enables TLS between nodes and for HTTP. The akkakv-tls secret must contain tls.crt, tls.key and ca.crt (docker/kubernetes/README.md).
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

@@ -4,7 +4,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Applies the ring's <see cref="AccessPolicy"/> to client requests (docs/operate/access-control.md). Every listener calls
+/// Applies the ring's <see cref="AccessPolicy"/> to client requests (docs/reference/security.md). Every listener calls
 /// <see cref="Check"/> before it passes a request to the router. Thread-safe.
 /// </summary>
 /// <remarks>

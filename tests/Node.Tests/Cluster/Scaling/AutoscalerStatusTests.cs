@@ -46,7 +46,7 @@ public sealed class AutoscalerStatusTests
     [Fact]
     public void Docs_should_list_every_state()
     {
-        var page = File.ReadAllText(ConfigFile.RepositoryFile("docs/operate/autoscaling.md"));
+        var page = File.ReadAllText(ConfigFile.RepositoryFile("docs/reference/automation.md"));
         Assert.All(
             Enum.GetValues<ScaleVerdict>(),
             verdict => Assert.Contains($"`{AutoscalerStatus.NameOf(verdict)}`", page, StringComparison.Ordinal));
