@@ -40,15 +40,27 @@ internal sealed class DownMembers(IEnumerable<ReplicaId> members)
         ClientRequest single when ring.Conflicts.IsStrong(single.Key.Span) => Explain(failure, ring, Token.Of(single.Key.Span)),
         Get get when failure.Cause.Length == 0 => NameDownOwners(failure, ring, Token.Of(get.Key.Span)),
         QueryIndex { AllowsIncomplete: true } => failure,
+        QueryIndex when failure.DataCenter.Length > 0 => ExplainLocal(failure, ring),
         IListing => Enumerable.Range(0, ring.Document.Partitions.Length)
             .Select(partition => Explain(failure, ring, ring.StartOf(partition))).FirstOrDefault(explained => explained.IsOutage, failure),
         _ => failure,
     };
 
-    private NotEnoughReplicas Explain(NotEnoughReplicas failure, Ring ring, Token token)
+    private NotEnoughReplicas Explain(NotEnoughReplicas failure, Ring ring, Token token) =>
+        CostMajority(ring, token) ? AsOutage(failure, ring, ring.WriteOwnerIdsOf(ring.PartitionOf(token))) : failure;
+
+    /// <summary>Marks the failure as an outage if some partition lacks its quorum in one data center without these members.</summary>
+    private NotEnoughReplicas ExplainLocal(NotEnoughReplicas failure, Ring ring)
     {
-        if (!CostMajority(ring, token)) return failure;
-        var names = ring.WriteOwnerIdsOf(ring.PartitionOf(token)).Where(_members.Contains).Select(ring.NameOf);
+        var lacking = ring.OwnerLists
+            .Select(list => ring.In(list.Owners, failure.DataCenter).Select(owner => owner.ReplicaId).ToList())
+            .FirstOrDefault(owners => owners.Exists(Contains) && owners.Count(owner => !Contains(owner)) < failure.Required);
+        return lacking is null ? failure : AsOutage(failure, ring, lacking);
+    }
+
+    private NotEnoughReplicas AsOutage(NotEnoughReplicas failure, Ring ring, IEnumerable<ReplicaId> owners)
+    {
+        var names = owners.Where(_members.Contains).Select(ring.NameOf);
         var outage = $"{NotEnoughReplicas.DownNodes}{string.Join(", ", names.Order(StringComparer.Ordinal))}.";
         return failure with { Outage = outage, Cause = $"{failure.Cause} {outage}".TrimStart() };
     }

@@ -68,13 +68,28 @@ public sealed class DownMembersTests
     [Fact]
     public void Failed_read_should_name_only_the_owners_in_the_data_center_that_has_too_few()
     {
-        var cards = Enumerable.Range(1, 6).Select(node => Rings.CardOf(node) with { DataCenter = node <= 3 ? "east" : "west" });
-        var ring = new Ring(RingFounding.Found(cards, NodeSettings.FromHocon("akkakv.node.name = n1").Cluster));
+        var ring = TwoDataCenters();
         var down = new DownMembers([new ReplicaId(1), new ReplicaId(5), new ReplicaId(6)]);
 
         var failure = down.Explain(new NotEnoughReplicas(2, 1) { DataCenter = "west" }, ring, new Get("cart"));
 
         Assert.StartsWith("Of the key's owners, n5 and n6 are down", failure.Cause, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Failed_query_should_be_an_outage_if_only_its_data_center_lacks_a_quorum()
+    {
+        var failure = new NotEnoughReplicas(2, 1) { DataCenter = "west" };
+        var query = new QueryIndex("by-user");
+
+        Assert.True(new DownMembers([new ReplicaId(5), new ReplicaId(6)]).Explain(failure, TwoDataCenters(), query).IsOutage);
+        Assert.False(new DownMembers([new ReplicaId(1), new ReplicaId(6)]).Explain(failure, TwoDataCenters(), query).IsOutage);
+    }
+
+    private static Ring TwoDataCenters()
+    {
+        var cards = Enumerable.Range(1, 6).Select(node => Rings.CardOf(node) with { DataCenter = node <= 3 ? "east" : "west" });
+        return new Ring(RingFounding.Found(cards, NodeSettings.FromHocon("akkakv.node.name = n1").Cluster));
     }
 
     private NotEnoughReplicas ExplainRead(NotEnoughReplicas failure, params RingMember[] down) =>
