@@ -1,3 +1,4 @@
+using System.Text;
 using Akka.Actor;
 using Akka.Hosting;
 using AkkaKv.Hosting;
@@ -13,7 +14,8 @@ sealed class Greeter : ReceiveActor
     public Greeter(IRequiredActor<AkkaKvActor> kv)
     {
         Receive<string>(name => kv.ActorRef.Tell(new Put("name", name)));
-        Receive<Written>(written => Console.WriteLine($"Stored as {written.Version}"));
+        Receive<Written>(_ => kv.ActorRef.Tell(new Get("name")));
+        Receive<Found>(found => Console.WriteLine($"Hello, {Encoding.UTF8.GetString(found.Value.Span)}"));
         Receive<RequestFailure>(failure => Console.WriteLine(failure.Message));
     }
 }

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net.Http.Json;
 using System.Reflection;
 using AkkaKv.Testing;
+using Microsoft.Data.Sqlite;
 
 namespace AkkaKv.Cluster.Tests;
 
@@ -46,7 +47,40 @@ public sealed class SampleTests(SampleTests.Nodes nodes) : IClassFixture<SampleT
     public async Task Actor_should_store_through_the_actor_of_the_client()
     {
         await using var greeter = AkkaKvProcess.StartBuild(ProgramOf("Greeter"), Connection);
-        await greeter.WaitForLineAsync("Stored as [n", Limit);
+        await greeter.WaitForLineAsync("Hello, john", Limit);
+    }
+
+    [Fact]
+    public async Task Sqlite_copy_should_follow_the_products()
+    {
+        using var directory = new TempDirectory();
+        await using var kv = nodes.Connect();
+        await kv.DeclareAsync(new AkkaKvDeclarations().Feed("product/", TimeSpan.FromHours(1)));
+        await kv.PutAsync("product/old", "1");
+        await using var copy = AkkaKvProcess.StartBuild(
+            ProgramOf("SqliteCopy"), $"--ConnectionStrings:akkakv={nodes.Address}", $"--Database={directory["products.db"]}");
+        await Eventually.HoldsAsync(() => CopiedKeys().Contains("product/old"), "the existing product is copied");
+
+        await kv.PutAsync("product/new", "2");
+        await kv.DeleteAsync("product/old");
+
+        await Eventually.HoldsAsync(() => CopiedKeys() is var keys && keys.Contains("product/new") && !keys.Contains("product/old"), "the copy is current");
+
+        string[] CopiedKeys()
+        {
+            using var database = new SqliteConnection($"Data Source={directory["products.db"]};Mode=ReadOnly;Pooling=false");
+            try
+            {
+                database.Open();
+                using var query = new SqliteCommand("SELECT group_concat(key) FROM products", database);
+                return (query.ExecuteScalar() as string ?? "").Split(',');
+            }
+            catch (SqliteException)
+            {
+                // The sample has not created the table yet.
+                return [];
+            }
+        }
     }
 
     [Fact]
