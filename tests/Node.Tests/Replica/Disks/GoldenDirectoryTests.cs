@@ -49,6 +49,7 @@ public sealed class GoldenDirectoryTests
     [InlineData("4492c05b")]
     [InlineData("33b778c4")]
     [InlineData("3e71c1e7")]
+    [InlineData("f65ed3a4")]
     public async Task Node_should_serve_everything_in_the_directory(string commit)
     {
         using var directory = new TempDirectory();
@@ -171,6 +172,11 @@ public sealed class GoldenDirectoryTests
             case "3e71c1e7":
                 Assert.Equal(TimeSpan.FromDays(365), Assert.Single(node.Running.Parts.Context.Ring!.Document.Feeds).Retention);
                 await CheckChangeLogAsync(commit, node);
+                break;
+            case "f65ed3a4":
+                await CheckFieldIndexAsync(kv);
+                var coverage = new ChangeStore(node.Running.Parts.Disk.Stores).CoverageOf(node.Running.Parts.Context.Self);
+                Assert.Contains(coverage, feed => feed.Prefix.Span.SequenceEqual("item/"u8) && feed.CompleteAfterTime != Coverage.UnknownTime);
                 break;
             case "65b98f7":
                 // A restore of the prefix user/1 has succeeded since this one was interrupted.
@@ -321,6 +327,19 @@ public sealed class GoldenDirectoryTests
         Assert.Equal(43, await kv.AddAsync("strong/counter"));
         await kv.PutAsync("user/0", "renamed");
         Assert.Equal("renamed", await kv.GetAsync<string>("user/0"));
+    }
+
+    /// <summary>The entries come from a build, from applied notes, and from notes that are only in the commit log.</summary>
+    private static async Task CheckFieldIndexAsync(IAkkaKvClient kv)
+    {
+        Assert.Equal(["item/a", "item/built", "item/unsorted"], await FindAsync(10));
+        Assert.Equal(["item/built", "item/changed"], await FindAsync("text"));
+        Assert.Empty(await FindAsync("old"));
+        foreach (var value in (IndexValue[])[true, -1.5, 0]) Assert.Equal(["item/built"], await FindAsync(value));
+
+        async Task<IEnumerable<string>> FindAsync(IndexValue value) =>
+            Assert.IsType<KeyPage>(await kv.SendAsync(new QueryIndex("by-v") { EqualTo = value })).Rows
+                .Select(row => Encoding.UTF8.GetString(row.Key.Span));
     }
 
     private static async Task CheckKeyIndexAsync(IAkkaKvClient kv, TestNode node)

@@ -1,5 +1,4 @@
 using AkkaKv.Protocol;
-using AkkaKv.Storage;
 using AkkaKv.Testing;
 using static AkkaKv.Node.Tests.IndexedFields;
 using static AkkaKv.Node.Tests.IndexedStore;
