@@ -144,7 +144,10 @@ public sealed class ChartTests : IDisposable
     [ProgramFact("helm")]
     public async Task Declarations_should_reach_the_nodes_unchanged()
     {
-        var (exitCode, output, error) = await TemplateFileAsync("""declarations: ["rule a,b/ strong", "index i '$(POD_NAME) x' $.user"]""");
+        var (exitCode, output, error) = await TemplateFileAsync("""
+            secrets: { generate: false }
+            declarations: ["rule a,b/ strong", "index i '$(POD_NAME) x' $.user"]
+            """);
 
         Assert.True(exitCode == 0, error);
         var variable = Manifests.Parse(output).Container.Env.Single(each => each.Name == "AKKAKV__CLUSTER__DECLARATIONS");

@@ -53,7 +53,7 @@ public sealed class SampleTests(SampleTests.Nodes nodes) : IClassFixture<SampleT
     [Fact]
     public async Task Sqlite_copy_should_follow_the_products()
     {
-        using var directory = new TempDirectory();
+        using var directory = new Node.Tests.TempDirectory();
         await using var kv = nodes.Connect();
         await kv.DeclareAsync(new AkkaKvDeclarations().Feed("product/", TimeSpan.FromHours(1)));
         await kv.PutAsync("product/old", "1");
