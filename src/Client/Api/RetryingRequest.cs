@@ -44,6 +44,8 @@ internal static class RetryingRequest
         var reply = await client.SendAsync(request, cancellationToken).ConfigureAwait(false);
         while (reply is RequestFailure failure)
         {
+            // A query usually serves a waiting user, who can ask for incomplete results instead.
+            if (request is QueryIndex && failure.IsOutage) return failure;
             var limit = isFirst || failure is NotEnoughReplicas or NotReady ? timeout : TimeoutMultiple * timeout;
             if (!await retries.TryWaitAsync(failure, limit, cancellationToken).ConfigureAwait(false)) return failure;
 

@@ -42,6 +42,21 @@ public sealed class RetryingRequestTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Outage_should_fail_a_query_without_a_retry()
+    {
+        var down = new NotEnoughReplicas(2, 1) { Outage = $"{NotEnoughReplicas.DownNodes}n1, n2." };
+        var attempts = 0;
+        _client.Intercept = _ =>
+        {
+            attempts++;
+            return Task.FromResult<ClientReply>(down);
+        };
+
+        Assert.Equal(down, await RetryingRequest.ReadPageAsync(_client, new QueryIndex("by-user"), isFirst: true, default));
+        Assert.Equal(1, attempts);
+    }
+
+    [Fact]
     public async Task Listing_and_scan_should_outlast_a_brief_outage()
     {
         await _store.PutAsync("a", 1);
