@@ -78,7 +78,7 @@ public sealed record QueryIndex(string Index) : IClientRequest, IOrderedListing
         { Cursor.Length: > IndexEntry.MaximumBytes + 1 } => new("The cursor is invalid. Pass the cursor of the previous page unchanged."),
         { EqualTo: not null } and ({ From: not null } or { Until: not null }) => new("A query takes a value or a range, but not both."),
         { From: { } from, Until: { } until } when from.Kind != until.Kind =>
-            new("The bounds of a range must both be strings, numbers or Booleans. Quotes make a value a string."),
+            new("The bounds of a range must have the same type. Quotes make a value a string."),
         _ => Validate(EqualTo) ?? Validate(From) ?? Validate(Until),
     };
 
