@@ -52,6 +52,7 @@ internal static class ReplicaCodec
         Lost = { page.Lost.Select(lost => new Wire.LostTokens { First = lost.First.Value, Last = lost.Last.Value }) },
         Unsorted = { page.Unsorted.Select(Wrap) },
         HasTooManyUnsorted = page.HasTooManyUnsorted,
+        IsBehind = page.IsBehind,
     };
 
     public static ReplicaKeys FromWire(Wire.ReplicaKeys wire) => new([.. wire.Keys.Select(key => key.Memory)], wire.IsEnd)
@@ -59,6 +60,7 @@ internal static class ReplicaCodec
         Lost = [.. wire.Lost.Select(lost => new LostTokens(new Token(lost.First), new Token(lost.Last)))],
         Unsorted = [.. wire.Unsorted.Select(key => key.Memory)],
         HasTooManyUnsorted = wire.HasTooManyUnsorted,
+        IsBehind = wire.IsBehind,
     };
 
     public static Wire.HintSettled ToWire(HintSettled settled) =>

@@ -13,17 +13,29 @@ public sealed class QueryScenarios
     [Fact]
     public void Query_should_find_a_write_whose_hints_have_not_been_delivered()
     {
-        Start(nodes: 5);
-        var owners = _simulation.OwnersOf("key");
-        Crash(owners[0], owners[1]);
-        Put(owners[2], "key");
-        _simulation.HandsOver = false;
-        owners[0].Start();
-        owners[1].Start();
-        _simulation.DetectFailures();
+        var owners = WriteToOneOwner();
 
         Assert.All(_simulation.Nodes, node => Assert.Equal(["key"], KeysOf(Ask(node, Query))));
         Assert.DoesNotContain(owners.Take(2), owner => owner.Disk.Rows.ContainsKey("key"));
+    }
+
+    [Fact]
+    public void Query_should_wait_for_a_slow_owner_if_the_others_await_hints()
+    {
+        var owners = WriteToOneOwner();
+        _simulation.Network.Stall(owners[2], owners[0], microseconds: 600_000);
+
+        Assert.Equal(["key"], KeysOf(Ask(owners[0], Query)));
+    }
+
+    [Fact]
+    public void Owners_that_await_hints_should_form_no_quorum()
+    {
+        var owners = WriteToOneOwner();
+        Crash(owners[2]);
+
+        Assert.IsType<NotEnoughReplicas>(Ask(owners[0], Query));
+        Assert.True(Assert.IsType<KeyPage>(Ask(owners[0], Query with { AllowsIncomplete = true })).IsIncomplete);
     }
 
     [Fact]
@@ -93,6 +105,21 @@ public sealed class QueryScenarios
         foreach (var node in _simulation.Nodes) node.TakeRing(_simulation.Ring);
         foreach (var node in _simulation.Nodes) node.Disk.Keys!.CompletesFields = true;
         _simulation.RunUntilQuiet();
+    }
+
+    /// <summary>Returns the key's owners, which are all up. The first two await its hints.</summary>
+    private IReadOnlyList<SimNode> WriteToOneOwner()
+    {
+        Start(nodes: 5);
+        var owners = _simulation.OwnersOf("key");
+        Crash(owners[0], owners[1]);
+        Put(owners[2], "key");
+        _simulation.HandsOver = false;
+        owners[0].Start();
+        owners[1].Start();
+        _simulation.DetectFailures();
+        _simulation.Wait(200);
+        return owners;
     }
 
     private void Crash(params SimNode[] nodes)

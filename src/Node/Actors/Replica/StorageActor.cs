@@ -254,8 +254,11 @@ internal sealed class StorageActor : ActorBase, IStorePort
         return StoreScan.Page(_stores, scan) with { PurgeNumber = purge };
     });
 
-    void IStorePort.ScanKeys(object caller, ulong number, ReplicaKeyScan scan) =>
-        RunScan((IActorRef)caller, number, new KeyScan(_keyIndexes, _replica.Gate?.Lost ?? [], scan).Read);
+    void IStorePort.ScanKeys(object caller, ulong number, ReplicaKeyScan scan)
+    {
+        var keys = new KeyScan(_keyIndexes, _replica.Gate?.Lost ?? [], scan) { IsBehind = _replica.Gate?.IsBehind() == true };
+        RunScan((IActorRef)caller, number, keys.Read);
+    }
 
     void IStorePort.Report(string what, Exception failure) => _log.Error(failure, "{0}", what);
 

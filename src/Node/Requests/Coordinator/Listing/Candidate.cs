@@ -21,6 +21,9 @@ internal sealed record CandidateRound(IReadOnlyList<Candidate> Candidates, ReadO
 /// <param name="OnProgress">Called when a read has ended outside of the operation's own events.</param>
 internal sealed record CandidateFilter(Func<Candidate, Found, Found?> Select, Action OnProgress)
 {
+    /// <summary>True if a quorum does not suffice without an owner that has listed the candidate.</summary>
+    public bool RequiresLister { get; init; }
+
     /// <summary>Called for a candidate that is resolved without its quorum; null to fail instead.</summary>
     public Action? OnIncomplete { get; init; }
 }

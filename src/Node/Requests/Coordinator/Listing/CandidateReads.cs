@@ -46,8 +46,8 @@ internal sealed class CandidateReads(
         /// <summary>An owner that has listed the candidate and has not responded yet; the default for none.</summary>
         public ReplicaId Awaited { get; set; }
 
-        /// <summary>The result of a read through consensus; null for none.</summary>
-        public ClientReply? Committed { get; set; }
+        /// <summary>The result of a read through consensus, or a failure; null if <see cref="Records"/> decide.</summary>
+        public ClientReply? Outcome { get; set; }
     }
 
     /// <summary>Null to add every key that has a value.</summary>
@@ -84,6 +84,7 @@ internal sealed class CandidateReads(
         else
         {
             read.Tally.Failed(from);
+            if (Filter is { RequiresLister: true } && read.Candidate.ListedBy is [var only] && only == from) OnListerFailed(read);
         }
 
         SendNext(read);
@@ -128,9 +129,22 @@ internal sealed class CandidateReads(
 
     private bool IsHopeless(KeyRead read) => read.Tally.IsExhausted && !read.Tally.IsEnough(UtcNow);
 
+    private void OnListerFailed(KeyRead read)
+    {
+        if (Filter!.OnIncomplete is { } onIncomplete)
+        {
+            onIncomplete();
+            return;
+        }
+
+        read.Step = ReadStep.Done;
+        read.Outcome = new NotEnoughReplicas(1, 0) { Cause = "The only replica that has a matching value cannot be read." };
+    }
+
     private void EndIfEnough(KeyRead read)
     {
-        var isOverdue = coordinator.Now - read.SentAt >= GraceMilliseconds;
+        if (read.Step != ReadStep.Replicas) return;
+        var isOverdue = Filter is not { RequiresLister: true } && coordinator.Now - read.SentAt >= GraceMilliseconds;
         if (read.Tally.IsEnough(UtcNow))
         {
             if (read.Awaited != default && !isOverdue) return;
@@ -159,7 +173,7 @@ internal sealed class CandidateReads(
             if (_isAbandoned || !operation.IsInFlight) return;
             read.Step = ReadStep.Done;
             if (reply is RequestFailure && Filter!.OnIncomplete is { } onIncomplete) onIncomplete();
-            else read.Committed = reply;
+            else read.Outcome = reply;
             Advance();
             Filter!.OnProgress();
         });
@@ -168,7 +182,7 @@ internal sealed class CandidateReads(
     private ClientReply? RowOf(KeyRead read)
     {
         var omitsValues = page.OmitsValues && Filter is null;
-        var row = read.Committed ?? ListedRow.Of(coordinator, ring, read.Key, read.Records, read.Tally.PurgeNumber, omitsValues);
+        var row = read.Outcome ?? ListedRow.Of(coordinator, ring, read.Key, read.Records, read.Tally.PurgeNumber, omitsValues);
         if (Filter is null || row is not Found found) return row;
         return ListedIntents.IsPlaceholder(found) ? null : Filter.Select(read.Candidate, found);
     }

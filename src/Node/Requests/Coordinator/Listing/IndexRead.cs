@@ -26,6 +26,9 @@ internal sealed class IndexRead
     private readonly int[] _counted;
     private readonly int[] _excluded;
 
+    /// <summary>For each group, the owners among <see cref="_counted"/> that are <see cref="ReplicaKeys.IsBehind"/>.</summary>
+    private readonly int[] _behind;
+
     /// <summary>The nodes that are running but have no usable index, each with the reason as a clause.</summary>
     private readonly Dictionary<ReplicaId, string> _withoutIndex = [];
 
@@ -40,6 +43,7 @@ internal sealed class IndexRead
         (_coordinator, _operation, _quorums) = (coordinator, operation, quorums);
         _counted = new int[quorums.Groups.Length];
         _excluded = new int[quorums.Groups.Length];
+        _behind = new int[quorums.Groups.Length];
         _groupsWithoutQuorum = quorums.Groups.Length;
     }
 
@@ -52,7 +56,10 @@ internal sealed class IndexRead
     /// <summary>True to read the nodes that can respond even if they form no quorum.</summary>
     public bool AllowsIncomplete { get; init; }
 
-    public bool IsComplete => _groupsWithoutQuorum == 0;
+    public bool IsComplete => _groupsWithoutQuorum == 0 && StaleGroup() is null;
+
+    /// <summary>True if some of the responding nodes may lack writes that a sloppy quorum has acknowledged.</summary>
+    public bool IsAnyBehind { get; private set; }
 
     /// <summary>True while some node may still respond.</summary>
     public bool IsWaiting => _pending > 0;
@@ -93,21 +100,12 @@ internal sealed class IndexRead
     public void OnResponse(ReplicaId from, ReplicaReply reply)
     {
         _pending--;
-        if (reply is not ReplicaKeys page || page is { IsEnd: false, Keys.IsEmpty: true })
+        Count(from, reply);
+        if (_pending > 0 || Failure is not null || StaleGroup() is not { } stale) return;
+        Failure = new NotEnoughReplicas(_quorums.Groups[stale].Group.Owners.Length, _counted[stale])
         {
-            if (reply is ReplicaRefusal { Reason: RefusalReason.IndexNotReady } refusal)
-                _withoutIndex.Add(from, $"{Ring.NameOf(from)} reports that {refusal.Detail}");
-            Exclude(from);
-            return;
-        }
-
-        _pages.Add((from, page));
-        if (!page.IsEnd && (_completeTo is not { } least || KeyBounds.Compare(page.Keys[^1], least) < 0)) _completeTo = page.Keys[^1];
-        foreach (var group in _quorums.GroupsOf(from))
-        {
-            if (IsLost(page, _quorums.Groups[group].Partition)) Exclude(group);
-            else if (++_counted[group] == _quorums.Groups[group].Group.Required) _groupsWithoutQuorum--;
-        }
+            Cause = "The reachable replicas of a partition have yet to receive the writes that they missed.",
+        };
     }
 
     /// <summary>The distinct entries before <see cref="Next"/>, in byte order. Some may be stale, deleted or expired.</summary>
@@ -122,6 +120,43 @@ internal sealed class IndexRead
         var weakest = Enumerable.Range(0, _counted.Length).MaxBy(group => _quorums.Groups[group].Group.Required - _counted[group]);
         var (_, requirement, owners) = _quorums.Groups[weakest];
         return requirement.TimedOut(new GroupCount(owners, _counted[weakest]));
+    }
+
+    /// <summary>A group whose responding owners are all behind, so that only another owner may have some write; null for none.</summary>
+    private int? StaleGroup()
+    {
+        for (var group = 0; IsAnyBehind && group < _counted.Length; group++)
+        {
+            if (_behind[group] == _counted[group] && _counted[group] < _quorums.Groups[group].Group.Owners.Length) return group;
+        }
+
+        return null;
+    }
+
+    private void Count(ReplicaId from, ReplicaReply reply)
+    {
+        if (reply is not ReplicaKeys page || page is { IsEnd: false, Keys.IsEmpty: true })
+        {
+            if (reply is ReplicaRefusal { Reason: RefusalReason.IndexNotReady } refusal)
+                _withoutIndex.Add(from, $"{Ring.NameOf(from)} reports that {refusal.Detail}");
+            Exclude(from);
+            return;
+        }
+
+        _pages.Add((from, page));
+        if (!page.IsEnd && (_completeTo is not { } least || KeyBounds.Compare(page.Keys[^1], least) < 0)) _completeTo = page.Keys[^1];
+        IsAnyBehind |= page.IsBehind;
+        foreach (var group in _quorums.GroupsOf(from))
+        {
+            if (IsLost(page, _quorums.Groups[group].Partition))
+            {
+                Exclude(group);
+                continue;
+            }
+
+            if (page.IsBehind) _behind[group]++;
+            if (++_counted[group] == _quorums.Groups[group].Group.Required) _groupsWithoutQuorum--;
+        }
     }
 
     private List<Candidate> Merge(

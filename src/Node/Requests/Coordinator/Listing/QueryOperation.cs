@@ -8,8 +8,9 @@ namespace AkkaKv.Node;
 /// when they are read. Its cursor is the next <see cref="IndexEntry"/>.
 /// </summary>
 /// <remarks>
-/// A write that fallback nodes have acknowledged may be on only one owner until its hints are delivered. A query therefore waits briefly
-/// for the nodes beyond its quorum, and reads each candidate from an owner that has listed it.
+/// A write that fallback nodes have acknowledged may be on only one owner until its hints are delivered. Owners that await hints therefore
+/// form no quorum by themselves, and each candidate is read from an owner that has listed it. An owner learns of its hints with a delay, so
+/// a query also waits briefly for the nodes beyond its quorum.
 /// </remarks>
 internal sealed class QueryOperation(Coordinator coordinator, ulong ticket, Ring ring, long deadline, QueryIndex request, FieldIndex index)
     : IndexedOperation(
@@ -21,6 +22,7 @@ internal sealed class QueryOperation(Coordinator coordinator, ulong ticket, Ring
     private long _roundBeganAt;
     private long? _quorumAt;
     private bool _isIncomplete;
+    private bool _isAnyBehind;
 
     protected override KeyBounds Range => _terms.Entries.Intersect(new KeyBounds(Cursor, default));
 
@@ -54,6 +56,7 @@ internal sealed class QueryOperation(Coordinator coordinator, ulong ticket, Ring
     protected override CandidateReads? Prepare(IndexRead read)
     {
         _isIncomplete |= !read.IsComplete;
+        _isAnyBehind = read.IsAnyBehind;
         var keys = read.Unsorted();
         var matches = _unsorted = keys.Count == 0 ? null : new UnsortedMatches(Range, WantedKeys);
         if (matches is null) return null;
@@ -93,7 +96,11 @@ internal sealed class QueryOperation(Coordinator coordinator, ulong ticket, Ring
     private CandidateReads Filtered(IReadOnlyList<Candidate> candidates, PageDraft page, Func<Candidate, Found, Found?> select) =>
         new(Coordinator, this, Ring, Level, candidates, page)
         {
-            Filter = new CandidateFilter(select, Advance) { OnIncomplete = request.AllowsIncomplete ? () => _isIncomplete = true : null },
+            Filter = new CandidateFilter(select, Advance)
+            {
+                RequiresLister = _isAnyBehind,
+                OnIncomplete = request.AllowsIncomplete ? () => _isIncomplete = true : null,
+            },
         };
 
     /// <summary>The head of a Redis collection is not the key's value.</summary>
