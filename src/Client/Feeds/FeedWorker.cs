@@ -14,6 +14,8 @@ internal sealed class FeedWorker(FeedConsumer consumer, Func<KeyPart, AkkaKvLeas
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
+        // A worker with the wrong settings must fail before the others give up ranges to it.
+        using (var first = new RangeCheckpoint(consumer, range: 0)) await first.VerifyAsync(cancellationToken).ConfigureAwait(false);
         try
         {
             while (true)

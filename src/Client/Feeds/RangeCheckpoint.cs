@@ -15,6 +15,14 @@ internal sealed class RangeCheckpoint(FeedConsumer consumer, int range) : IDispo
         set => _current = value;
     }
 
+    /// <summary>Compares the stored checkpoint, if any, with the consumer's settings. It needs no lock, and changes nothing.</summary>
+    /// <exception cref="InvalidOperationException">The consumer exists with other settings.</exception>
+    public async Task VerifyAsync(CancellationToken cancellationToken)
+    {
+        var reply = await consumer.Client.SendAsync(new Get(_key), cancellationToken).ConfigureAwait(false);
+        if (reply is Found { Versions: [var stored] }) Claimed(Current, stored.Value.ToArray());
+    }
+
     /// <summary>Reads the checkpoint, and keeps the range's earlier workers from changing it.</summary>
     /// <exception cref="InvalidOperationException">The consumer exists with other settings.</exception>
     public async Task ClaimAsync(CancellationToken cancellationToken)

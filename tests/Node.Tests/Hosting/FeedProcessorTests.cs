@@ -141,9 +141,12 @@ public sealed class FeedProcessorTests
         Assert.Matches("akkakv_feed_consumer_lag_seconds{.*consumer=\"copy\",feed=\"item/\"", metrics);
         Assert.Matches("akkakv_feed_covered_seconds{.*feed=\"item/\".*} 3600", metrics);
         var other = new AkkaKvFeedProcessor<int>(kv, "copy", "other/", (batch, _) => ApplyAsync(batch), Options);
+        var roster = new Get(ConsumerKeys.WorkersOf("copy"));
+        var version = Assert.IsType<Found>(await kv.SendAsync(roster)).Version;
 
         var error = await Assert.ThrowsAsync<InvalidOperationException>(() => other.RunAsync(default).WaitAsync(Eventually.Limit));
         Assert.Contains("processes the prefix 'item/' in 4 ranges", error.Message, StringComparison.Ordinal);
+        Assert.Equal(version, Assert.IsType<Found>(await kv.SendAsync(roster)).Version);
     }
 
     [Fact]
