@@ -39,6 +39,9 @@ internal sealed record PrefixToken : ResumeToken
     /// </summary>
     public long StartTime { get => HasUnknownPosition ? field : 0; init; }
 
+    /// <summary>The Unix time in seconds up to which the watcher has both the changes and the expiries.</summary>
+    public long DeliveredThrough => Math.Min(Time, NextExpiry / 1_000);
+
     public bool HasUnknownPosition => Positions.Any(entry => entry.Position == MemberPosition.Unknown);
 
     public KeyPart Part { get; init; }

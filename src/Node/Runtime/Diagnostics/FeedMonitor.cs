@@ -72,7 +72,7 @@ internal sealed class FeedMonitor(NodeParts node)
         {
             Name = name,
             Prefix = prefix,
-            LagSeconds = tokens.Count > 0 ? Math.Max(0, (now / 1_000) - tokens.Min(token => token.Time)) : null,
+            LagSeconds = tokens.Count > 0 ? Math.Max(0, (now / 1_000) - tokens.Min(token => token.DeliveredThrough)) : null,
             ListingRanges = Math.Max(0, ranges - tokens.Count(token => token.ListFrom is null)),
         };
     }

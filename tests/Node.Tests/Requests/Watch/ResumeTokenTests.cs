@@ -82,6 +82,13 @@ public sealed class ResumeTokenTests
         }
     }
 
+    [Theory]
+    [InlineData(40_500, 40)]
+    [InlineData(200_000, 100)]
+    [InlineData(ResolvedKey.Never, 100)]
+    public void Undelivered_expiry_should_hold_back_the_progress_of_a_token(long nextExpiry, long deliveredThrough) =>
+        Assert.Equal(deliveredThrough, (TokenOf(1) with { Time = 100, NextExpiry = nextExpiry }).DeliveredThrough);
+
     private static PrefixToken TokenOf(params long[] positions) => new()
     {
         Configuration = 0xFEDC_BA98,
