@@ -28,13 +28,12 @@ internal sealed class ModelQuery(Simulation simulation, QueryIndex query, IReadO
 
     public void Begin() => RequestPage(default);
 
-    /// <summary>Checks that the rows are exactly those of a store that does not change.</summary>
-    public void Expect(IEnumerable<ScanRow> store)
+    /// <summary>Returns null if the rows are exactly those of a store.</summary>
+    public SimulationFault? DifferenceFrom(IEnumerable<ScanRow> store)
     {
         var expected = store.Where(row => IsCovered(Text(row.Key))).SelectMany(EntriesOf).Order(Order).Select(entry => entry.Key).ToList();
-        if (!_rows.Select(row => Text(row.Key)).SequenceEqual(expected))
-            throw Fault($"should have returned {string.Join(' ', expected)}");
         if (expected.Count > 0) simulation.Checker.Cover("queried at rest");
+        return _rows.Select(row => Text(row.Key)).SequenceEqual(expected) ? null : Fault($"should have returned {string.Join(' ', expected)}");
     }
 
     private static string Text(ReadOnlyMemory<byte> bytes) => Encoding.UTF8.GetString(bytes.Span);

@@ -141,7 +141,7 @@ internal sealed class QueryRun
 
     private void CompareWithStore()
     {
-        // The first reads repair the replicas and decide unfinished proposals.
+        // The first reads repair the replicas.
         ReadStore();
         _simulation.Wait(100);
         var store = ReadStore();
@@ -152,7 +152,11 @@ internal sealed class QueryRun
             query.Begin();
             _simulation.RunUntil(() => query.IsDone || query.Failure is not null, "the query has ended");
             if (query.Failure is { } failure) throw new SimulationFault($"A query in a healthy cluster failed: {failure.Message}");
-            query.Expect(store);
+            if (query.DifferenceFrom(store) is null) continue;
+
+            // The query's own consensus round can complete a failed write that only one replica had accepted.
+            store = ReadStore();
+            if (query.DifferenceFrom(store) is { } fault) throw fault;
         }
     }
 
