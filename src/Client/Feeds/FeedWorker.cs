@@ -82,7 +82,7 @@ internal sealed class FeedWorker(FeedConsumer consumer, Func<KeyPart, AkkaKvLeas
         }
     }
 
-    /// <summary>A range that continues without its lock stops once the lock is reachable again, and is then acquired anew.</summary>
+    /// <summary>A range that continues without its lock stops once the lock is reachable again, and is then reacquired.</summary>
     private async Task StopWhenLostAsync(int range, AkkaKvLease lease, CancellationTokenSource stop)
     {
         using (var either = CancellationTokenSource.CreateLinkedTokenSource(lease.Lost, stop.Token))

@@ -96,7 +96,7 @@ internal sealed class DeclarationPlan
 
     private void Compare(IndexDeclaration wanted, ImmutableArray<FieldIndex> indexes)
     {
-        const string Reason = "It has another prefix or path. Replacing it builds it anew, so prefer a new name.";
+        const string Reason = "It has another prefix or path. Replacing it requires a rebuild, so prefer a new name.";
         if (indexes.FirstOrDefault(index => index.Name == wanted.Name) is not { } current) _additions.Add(wanted);
         else if (!current.Prefix.SequenceEqual(wanted.PrefixBytes) || !current.Path.Equals(wanted.Path))
             _conflicts.Add(new(wanted, DeclarationState.Conflicting, Reason));

@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace AkkaKv.Protocol;
 
 /// <summary>Declares that the owners index one field of the JSON values under a prefix.</summary>
-/// <param name="Id">Identifies the entries on each member. It is positive and never reused, so a changed index is built anew.</param>
+/// <param name="Id">Identifies the entries on each member. It is positive and never reused, so a changed index is rebuilt.</param>
 /// <param name="Name">The name that queries use.</param>
 /// <param name="Prefix">The prefix; empty for all keys.</param>
 /// <param name="Path">The field.</param>

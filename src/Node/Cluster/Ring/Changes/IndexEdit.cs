@@ -21,7 +21,7 @@ internal sealed record IndexEdit(string Name, ImmutableArray<byte> Prefix, Field
     public static string? RebuildWarning(RingDocument before, RingDocument after)
     {
         var rebuilt = after.Indexes.Where(index => before.Indexes.Any(old => old.Name == index.Name && old.Id != index.Id));
-        var warnings = rebuilt.Select(index => $"The index {index.Name} is built anew, and its queries fail until it is ready.").ToList();
+        var warnings = rebuilt.Select(index => $"The index {index.Name} is rebuilt, and its queries fail until it is ready.").ToList();
         return warnings.Count > 0 ? string.Join(' ', warnings) : null;
     }
 

@@ -28,7 +28,7 @@ public sealed class IndexEditTests
         var ids = new[] { Declared, moved, redeclared, again }.Select(ring => Assert.Single(ring.Indexes).Id).ToList();
         Assert.Equal(ids.Distinct().Order().Where(id => id > 0), ids);
         Assert.Empty(dropped.Indexes);
-        Assert.Contains("by-user is built anew", IndexEdit.RebuildWarning(Declared, moved), StringComparison.Ordinal);
+        Assert.Contains("by-user is rebuilt", IndexEdit.RebuildWarning(Declared, moved), StringComparison.Ordinal);
     }
 
     [Fact]
