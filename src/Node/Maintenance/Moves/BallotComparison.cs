@@ -9,7 +9,7 @@ namespace AkkaKv.Node;
 /// <remarks>
 /// A fenced stream shows an owner's durable ballots under the ring with the move, so it counts as that owner's response to a query. A key
 /// is settled if this node and majorities of the old and the new owners show the same accepted ballot, and no open prepare
-/// (<see cref="RegisterTally.IsSettled"/>). The argument is in <c>docs/design/strong-keys.md</c>. Not thread-safe.
+/// (<see cref="RegisterTally.IsSettled"/>). The argument is in <c>src/Node/Replica/Strong/README.md</c>. Not thread-safe.
 /// </remarks>
 /// <param name="self">This node.</param>
 /// <param name="ring">A ring that contains the move.</param>

@@ -5,7 +5,7 @@ namespace AkkaKv.Node;
 /// <summary>
 /// Recognizes the promises that replicas have already made to this process, so that a query, which writes nothing, can replace a prepare.
 /// A key without a record has its partition's promise, and a key that this process wrote last has the promise that came with that write.
-/// The proof is in <c>docs/design/strong-keys.md</c>.
+/// The proof is in <c>README.md</c> in this folder.
 /// </summary>
 /// <remarks>Not thread-safe.</remarks>
 internal sealed class ImplicitPromises

@@ -85,7 +85,7 @@ internal static class RegisterAcceptor
 
     /// <summary>
     /// The row that a partition's new owner stores for a streamed record, if it has no row for the key. The floor does not apply, because
-    /// the new owner has only copied it (see <c>docs/design/strong-keys.md</c>). Returns null if the record needs <see cref="Repair"/>.
+    /// the new owner has only copied it (see <c>README.md</c> in this folder). Returns null if the record needs <see cref="Repair"/>.
     /// </summary>
     public static ReadOnlyMemory<byte>? FirstCopyOf(ReadOnlyMemory<byte> record)
     {
