@@ -36,8 +36,9 @@ internal static class TableWriter
             return 1;
         }
 
-        var version = FileVersionInfo.GetVersionInfo(Path.Combine(AppContext.BaseDirectory, "akkakv.dll")).ProductVersion;
-        await File.WriteAllTextAsync(path, page.Fill($"Build `{version}` on {Machine.Describe()}.", results));
+        // A published build has "+COMMIT" after its version.
+        var version = FileVersionInfo.GetVersionInfo(Path.Combine(AppContext.BaseDirectory, "akkakv.dll")).ProductVersion?.Split('+')[0];
+        await File.WriteAllTextAsync(path, page.Fill($"Version {version} on {Machine.Describe()}.", results));
         return 0;
     }
 
