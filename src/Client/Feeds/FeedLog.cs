@@ -16,6 +16,12 @@ internal static partial class FeedLog
     [LoggerMessage(LogLevel.Warning, "The consumer '{Consumer}' cannot reach its state in the cluster, and will retry: {Cause}")]
     public static partial void ConsumerWaits(this ILogger logger, string consumer, string cause);
 
+    [LoggerMessage(
+        LogLevel.Warning,
+        "No feed covers the prefix '{Prefix}', so the consumer '{Consumer}' must list it again after a longer stop. "
+        + "Declare one with 'akkakv cluster feed'.")]
+    public static partial void FeedMissing(this ILogger logger, string consumer, string prefix);
+
     [LoggerMessage(LogLevel.Error, "The handler of the consumer '{Consumer}' has failed for range {Range}. The batch will be retried.")]
     public static partial void HandlerFailed(this ILogger logger, Exception error, string consumer, int range);
 

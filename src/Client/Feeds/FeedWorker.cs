@@ -5,23 +5,20 @@ namespace AkkaKv.Protocol;
 /// <param name="process">Processes a range until it is canceled.</param>
 internal sealed class FeedWorker(FeedConsumer consumer, Func<KeyPart, AkkaKvLease, CancellationToken, Task> process)
 {
-    private const int RoundsPerLease = 5;
-
     private readonly WorkerRoster _roster = new(consumer);
     private readonly Dictionary<int, (Task Run, CancellationTokenSource Stop)> _ranges = [];
-
-    private TimeSpan RoundInterval => consumer.Options.LeaseDuration / RoundsPerLease;
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         // A worker with the wrong settings must fail before the others give up ranges to it.
         using (var first = new RangeCheckpoint(consumer, range: 0)) await first.VerifyAsync(cancellationToken).ConfigureAwait(false);
+        await WarnIfNoFeedAsync(cancellationToken).ConfigureAwait(false);
         try
         {
             while (true)
             {
                 await BalanceAsync(cancellationToken).ConfigureAwait(false);
-                await Task.Delay(RoundInterval, consumer.Time, cancellationToken).ConfigureAwait(false);
+                await Task.Delay(consumer.RoundInterval, consumer.Time, cancellationToken).ConfigureAwait(false);
             }
         }
         finally
@@ -29,6 +26,14 @@ internal sealed class FeedWorker(FeedConsumer consumer, Func<KeyPart, AkkaKvLeas
             await Task.WhenAll(_ranges.Keys.ToList().Select(ReleaseAsync)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await _roster.LeaveAsync(CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
+    }
+
+    private async Task WarnIfNoFeedAsync(CancellationToken cancellationToken)
+    {
+        var check = new Declare([new FeedDeclaration(consumer.Prefix, Feed.MinimumRetention, LimitBytes: null)], IsCheckOnly: true);
+        var reply = await consumer.Client.SendAsync(check, cancellationToken).ConfigureAwait(false);
+        if (reply is Declared { Unmet: var unmet } && unmet.Any(item => item.Declaration is FeedDeclaration))
+            consumer.Logger.FeedMissing(consumer.Name, consumer.Prefix);
     }
 
     private async Task BalanceAsync(CancellationToken cancellationToken)
@@ -92,7 +97,7 @@ internal sealed class FeedWorker(FeedConsumer consumer, Func<KeyPart, AkkaKvLeas
         {
             if (!consumer.Options.ContinuesWithoutLock || await IsReachableAsync(lease, stop.Token).ConfigureAwait(false)) return;
             consumer.Logger.RangeContinues(consumer.Name, range);
-            do await Task.Delay(RoundInterval, consumer.Time, stop.Token).ConfigureAwait(false);
+            do await Task.Delay(consumer.RoundInterval, consumer.Time, stop.Token).ConfigureAwait(false);
             while (!await IsReachableAsync(lease, stop.Token).ConfigureAwait(false));
         }
         finally
@@ -122,7 +127,7 @@ internal sealed class FeedWorker(FeedConsumer consumer, Func<KeyPart, AkkaKvLeas
         }
         catch (Exception e) when (FeedConsumer.IsOutage(e))
         {
-            consumer.Logger.ConsumerWaits(consumer.Name, e.Message);
+            consumer.WarnOfOutage(e);
         }
     }
 }

@@ -43,7 +43,7 @@ internal sealed class RangeProcessor<T>(
             }
             catch (Exception e) when (FeedConsumer.IsOutage(e))
             {
-                consumer.Logger.ConsumerWaits(consumer.Name, e.Message);
+                consumer.WarnOfOutage(e);
             }
         }
     }
@@ -75,7 +75,7 @@ internal sealed class RangeProcessor<T>(
         await foreach (var batch in consumer.Client.WatchAsync(request, stop).ConfigureAwait(false))
         {
             var events = batch.Events.RemoveAll(IsForeign);
-            if (start.NeedsReset && !_hasReceived) events = events.Insert(0, new WatchReset(WatchResetReason.TokenExpired));
+            if (start.NeedsReset && !_hasReceived) events = events.Insert(0, new WatchReset(WatchResetReason.ChangesLost));
             _hasReceived = true;
             if (!await ProcessBatchAsync(checkpoint, events, batch.ResumeToken, stop).ConfigureAwait(false)) return;
         }

@@ -6,10 +6,13 @@ namespace AkkaKv.Protocol;
 /// <summary>Tracks the live workers of a consumer, so that each can take an equal share of its ranges. Not thread-safe.</summary>
 /// <remarks>
 /// The workers share one key, which has a line with an ID and a counter for each of them. A worker whose counter has not changed for a
-/// lease's duration is removed, so no clocks are compared. The roster only balances the load: locks decide who processes a range.
+/// few rounds is removed, so no clocks are compared, and the others already want its ranges when its locks expire. The roster only balances
+/// the load: locks decide who processes a range.
 /// </remarks>
 internal sealed class WorkerRoster(FeedConsumer consumer)
 {
+    private const int MissedRounds = 3;
+
     private readonly string _id = Guid.NewGuid().ToString("N");
 
     /// <summary>The lines of the other workers, and when each was first seen.</summary>
@@ -39,6 +42,7 @@ internal sealed class WorkerRoster(FeedConsumer consumer)
         _seen = Encoding.UTF8.GetString(stored ?? []).Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Where(line => !line.StartsWith(_id, StringComparison.Ordinal)).Distinct()
             .ToDictionary(line => line, line => _seen.GetValueOrDefault(line, now));
-        return [.. _seen.Where(line => consumer.Time.GetElapsedTime(line.Value) < consumer.Options.LeaseDuration).Select(line => line.Key)];
+        var silence = MissedRounds * consumer.RoundInterval;
+        return [.. _seen.Where(line => consumer.Time.GetElapsedTime(line.Value) < silence).Select(line => line.Key)];
     }
 }

@@ -11,6 +11,9 @@ internal enum TermKind : byte
     Boolean = 2,
     Number = 3,
     String = 4,
+
+    /// <summary>A term of an <see cref="ExpiryIndex"/>.</summary>
+    Expiry = 5,
 }
 
 /// <summary>Encodes a JSON string, number or Boolean as a term: bytes that sort like the values, and include no zero.</summary>

@@ -195,7 +195,7 @@ internal sealed class NodeDisk : IAsyncDisposable
                         VerifiedTime = () => node.Clocks.VerifiedMilliseconds,
                         StoresExpiry = () => (node.Ring?.Document ?? ring) is { } known && GatedFeature.IndexedExpiry.IsEnabledIn(known),
                     };
-                    keys.Declare(ring?.Indexes ?? []);
+                    keys.Declare(ring is null ? [] : ExpiryIndex.WithDeclared(ring));
                     var notes = new StoreNotes(leaves.ElementAtOrDefault(storeIndex), keys);
                     return LsmStore.Open(path, options with { NoteKeeper = notes }, files, time);
                 }));

@@ -6,6 +6,7 @@ using AkkaKv.Hosting;
 using AkkaKv.Protocol;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
 namespace AkkaKv.Node.Tests;
 
@@ -149,6 +150,22 @@ public sealed class FeedProcessorTests
         Assert.Equal(version, Assert.IsType<Found>(await kv.SendAsync(roster)).Version);
     }
 
+    [Theory]
+    [InlineData("item/sub/", 0)]
+    [InlineData("other/", 1)]
+    public async Task Consumer_should_warn_if_no_feed_covers_its_prefix(string prefix, int warnings)
+    {
+        await using var cluster = await StartAsync(nodes: 1);
+        var log = new LogLines(LogLevel.Warning);
+        using var loggers = new LoggerFactory([log.AsProvider()]);
+        await using var kv = Connect(cluster, loggers);
+
+        await using var worker = new Worker(new AkkaKvFeedProcessor<int>(kv, "copy", prefix, (batch, _) => ApplyAsync(batch), Options));
+
+        await Eventually.HoldsAsync(() => _kinds.Contains(AkkaKvChangeKind.CaughtUp), "the consumer has started");
+        Assert.Equal(warnings, log.Lines.Count(line => line.StartsWith($"No feed covers the prefix '{prefix}'", StringComparison.Ordinal)));
+    }
+
     [Fact]
     public async Task Feed_should_be_changed_and_dropped()
     {
@@ -199,8 +216,12 @@ public sealed class FeedProcessorTests
         Assert.Equal(HttpStatusCode.OK, (await cluster.Http.PostAsync("/cluster/commit", "")).Status);
     }
 
-    private static IAkkaKvClient Connect(TestCluster cluster) => AkkaKvCluster.Connect(
-        new AkkaKvOptions { Endpoints = [.. cluster.Nodes.Select(node => node.Http.Address.ToString())], Timeout = Eventually.Limit });
+    private static IAkkaKvClient Connect(TestCluster cluster, ILoggerFactory? loggers = null) => AkkaKvCluster.Connect(new AkkaKvOptions
+    {
+        Endpoints = [.. cluster.Nodes.Select(node => node.Http.Address.ToString())],
+        Timeout = Eventually.Limit,
+        LoggerFactory = loggers,
+    });
 
     private static async Task<int?> ListingRangesAsync(TestCluster cluster) =>
         (await TestCluster.StatusAsync(cluster[0])).GetProperty("feeds")[0].GetProperty("consumers").EnumerateArray()

@@ -227,6 +227,80 @@ public sealed class FeedScenarios
         Assert.Empty(watcher.Events.OfType<WatchReset>());
     }
 
+    [Theory]
+    [InlineData("w/")]
+    [InlineData("")]
+    public void Resuming_should_read_only_the_keys_that_have_expired(string feed)
+    {
+        for (var number = 0; number < 10 * Keys; number++) Write(new Put($"w/long{number}", "old") { TimeToLive = TimeSpan.FromHours(1) });
+        WatchRun.DeclareFeed(_cluster, feed, TimeSpan.FromHours(1));
+        foreach (var node in Founders) node.Disk.Keys!.CompletesFields = true;
+        for (var number = 0; number < 20; number++) Write(new Put($"w/missed{number}", "1") { TimeToLive = TimeSpan.FromSeconds(30 + number) });
+        Write(new Put("w/later", "1") { TimeToLive = TimeSpan.FromSeconds(100) });
+        Write(new Put("x/other", "1") { TimeToLive = TimeSpan.FromSeconds(30) });
+        var watcher = Watch(Prefix with { IncludesExisting = true });
+        watcher.Disconnect();
+        watcher.Events.Clear();
+        _cluster.Wait(60_000);
+
+        watcher.Connect(Founders[1]);
+        _cluster.Wait(1_000);
+        Assert.Equal(Enumerable.Range(0, 20).Select(number => $"w/missed{number}"), KeysOf(watcher));
+        _cluster.Wait(30_000);
+
+        Assert.Equal(["w/later"], KeysOf(watcher).Skip(20));
+        Assert.Null(watcher.View["w/later"]);
+        // A part of a feed is listed for four pages before it counts as large.
+        Assert.Equal(22 + (feed.Length == 0 ? 32 : 0), Founders[1].Watches!.Reads);
+    }
+
+    [Fact]
+    public void Slow_consumer_should_receive_more_missed_expiries_than_the_buffer_holds_once_each()
+    {
+        var shape = WatchShape.Default with { PageKeys = 8, Settings = WatchShape.Default.Settings with { BufferBytes = 3_000 } };
+        var cluster = Simulation.With(Faults.None, seed: 1, 3, isModelled: false, watches: shape);
+        WatchRun.DeclareFeed(cluster, "w/", TimeSpan.FromHours(1));
+        foreach (var node in cluster.Nodes) node.Disk.Keys!.CompletesFields = true;
+        for (var number = 0; number < Keys; number++)
+            cluster.Answer(cluster.Nodes[0], new Call { Request = new Put($"w/{number}", "1") { TimeToLive = TimeSpan.FromSeconds(10 + number) } });
+        var watcher = new SimWatcher(cluster, "watcher", Prefix with { IncludesExisting = true });
+        watcher.Connect(cluster.Nodes[0]);
+        cluster.Wait(5_000);
+        watcher.Disconnect();
+        watcher.Events.Clear();
+        cluster.Wait(60_000);
+
+        watcher.Delay = () => 1_000_000;
+        watcher.Connect(cluster.Nodes[1]);
+        cluster.Wait(2_500);
+        Assert.InRange(KeysOf(watcher).Count, 1, Keys - 1);
+        watcher.Connect(cluster.Nodes[2]);
+        cluster.Wait(10_000);
+
+        Assert.Equal(Enumerable.Range(0, Keys).Select(number => $"w/{number}"), KeysOf(watcher));
+        Assert.Empty(watcher.Values);
+    }
+
+    [Fact]
+    public void Log_on_a_member_that_is_down_should_not_count_as_lost()
+    {
+        WatchRun.DeclareFeed(_cluster, "w/", TimeSpan.FromHours(1));
+        Change([.. Spares.Select(spare => new JoinEdit(SimMoves.CardOf(spare)))]);
+        var watcher = Watch(Prefix);
+        watcher.Disconnect();
+        Change([new LeaveEdit(Spares[0].Name)]);
+        var heir = _cluster.Members.Single(node => node.Disk.All.Any(row =>
+            ChangeRows.Contains(row.Key) && ChangeRows.ReadKey(row.Key).Origin == Spares[0].Id));
+        Stop(heir, crashes: true);
+
+        watcher.Connect(_cluster.Members.First(node => node.IsUp));
+        _cluster.Wait(20_000);
+
+        var token = ResumeToken.Parse(watcher.Token, _cluster.Ring.Document.ClusterId, new KeyFilter(Prefix.Key, IsPrefix: true));
+        Assert.True(watcher.IsCaughtUp);
+        Assert.Empty(Assert.IsType<PrefixToken>(token).Gaps);
+    }
+
     [Fact]
     public void Value_that_expired_and_was_purged_during_a_pause_should_be_reported()
     {

@@ -112,7 +112,7 @@ internal sealed class SimWatches : IWatchPort
     {
         if (request is AgreedRead) Reads++;
         if (request is AgreedRead read && TryPlantedRead(read, Respond)) return;
-        _node.Coordinate(request, deadline - Now, Respond);
+        _node.Coordinate(request, deadline - Now, reply => Respond(request is ListCandidates { Index: not null } ? AlteredExpiries(reply) : reply));
 
         void Respond(ClientReply reply) => _node.Later(10, () => OnResponse(number, reply));
     });
@@ -146,6 +146,14 @@ internal sealed class SimWatches : IWatchPort
             WatchBug.ReplayEndsEarly => page with { NextTime = 0, Through = read.Until },
             _ => page,
         };
+    }
+
+    private ClientReply AlteredExpiries(ClientReply reply)
+    {
+        if (reply is IndexNotReady) _node.Simulation.Checker.Cover("expiry index not ready");
+        if (reply is not CandidatePage { Keys.Count: > 0 } page) return reply;
+        _node.Simulation.Checker.Cover("expiry index read");
+        return _shape.Bug == WatchBug.ExpiryEntrySkipped ? page with { Keys = [.. page.Keys.Skip(1)] } : page;
     }
 
     private void Route(Get request, Action<ClientReply> respond)

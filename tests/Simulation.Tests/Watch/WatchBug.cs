@@ -17,6 +17,9 @@ public enum WatchBug
     /// <summary>A token does not record when its watcher's values expire.</summary>
     ExpiryNotResumed,
 
+    /// <summary>A page of a feed's expiry index lacks its first entry.</summary>
+    ExpiryEntrySkipped,
+
     /// <summary>A log claims that its first page is the last.</summary>
     ReplayEndsEarly,
 

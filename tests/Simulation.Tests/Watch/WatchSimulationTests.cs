@@ -16,7 +16,7 @@ public sealed class WatchSimulationTests(ITestOutputHelper output)
     public void Every_view_should_converge_on_the_store() => Seeds.Run(
         output, "watch", DefaultSeeds, (seed, trace) => WatchRun.Run(seed, trace: trace),
         "view verified", "strong value shown", "resumed without a reset", "reset: TokenExpired", "tombstone purged", "log replayed",
-        "inherited log replayed", "gap in a log",
+        "inherited log replayed", "gap in a log", "expiry index read", "expiry index not ready",
         "watch read needed a round", "partition pulled", "row ingested");
 
     [Theory]
@@ -24,6 +24,7 @@ public sealed class WatchSimulationTests(ITestOutputHelper output)
     [InlineData(WatchBug.AcceptedValueShown)]
     [InlineData(WatchBug.LostChangesIgnored)]
     [InlineData(WatchBug.ExpiryNotResumed)]
+    [InlineData(WatchBug.ExpiryEntrySkipped)]
     [InlineData(WatchBug.ReplayEndsEarly)]
     [InlineData(WatchBug.InheritedLogDropped)]
     [Soak("ordinary-seeds")]

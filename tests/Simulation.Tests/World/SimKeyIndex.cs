@@ -68,7 +68,7 @@ internal sealed class SimKeyIndex(SimNode node)
             VerifiedTime = () => _checkedTime ?? node.Clocks.VerifiedMilliseconds,
             StoresExpiry = () => GatedFeature.IndexedExpiry.IsEnabledIn(node.Ring.Document),
         };
-        _index.Declare(node.Ring.Document.Indexes);
+        _index.Declare(node.Ring.StoredIndexes);
         _notes = new StoreNotes(leaves: null, _index);
         _notes.Begin(Simulation.Bug == PlantedBug.KeyIndexGapIgnored ? 0 : _flushed);
         if (_log.Count == 0) _notes.Take(_flushed, []);

@@ -48,6 +48,7 @@ internal sealed class Ring
     {
         Validate(document);
         Document = document;
+        StoredIndexes = ExpiryIndex.WithDeclared(document);
         _majorities = new QuorumRequirement?[document.Partitions.Length];
         _requirements = new CachedRequirement?[document.Partitions.Length];
         _shift = 64 - BitOperations.Log2((uint)document.Partitions.Length);
@@ -94,6 +95,9 @@ internal sealed class Ring
 
     /// <summary>The document that this ring was made from.</summary>
     public RingDocument Document { get; }
+
+    /// <inheritdoc cref="ExpiryIndex.WithDeclared"/>
+    public ImmutableArray<FieldIndex> StoredIndexes { get; }
 
     /// <summary>How conflicts between concurrent writes are resolved.</summary>
     public ConflictPolicies Conflicts { get; }

@@ -11,12 +11,12 @@ internal sealed class FieldChanges
 
     public ImmutableArray<FieldIndex> Indexes { get; set; } = [];
 
-    /// <summary>True if some index covers the key, so that a write needs the record that it replaces.</summary>
-    public bool Covers(ReadOnlySpan<byte> key)
+    /// <summary>True if a field of the key is indexed, so that a write needs the record that it replaces.</summary>
+    public bool NeedsRecord(ReadOnlySpan<byte> key)
     {
         foreach (var index in Indexes)
         {
-            if (index.Covers(key)) return true;
+            if (!ExpiryIndex.HasId(index.Id) && index.Covers(key)) return true;
         }
 
         return false;
@@ -28,6 +28,18 @@ internal sealed class FieldChanges
         foreach (var index in Indexes)
         {
             if (index.Covers(key)) AddDifference(changes, _before.Of(index, key, before), _after.Of(index, key, after));
+        }
+    }
+
+    /// <summary>Appends the changes to the expiry indexes when one plain record replaces another.</summary>
+    public void AddPlain(KeyChanges changes, ReadOnlySpan<byte> key, KeyLifetime before, KeyLifetime after)
+    {
+        if (before == after) return;
+        foreach (var index in Indexes)
+        {
+            if (!ExpiryIndex.HasId(index.Id) || !index.Covers(key)) continue;
+            if (before.Expires) changes.Add(IndexEntry.Of(ExpiryTerms.Of(before), key), KeyLifetime.None, index.Id);
+            if (after.Expires) changes.Add(IndexEntry.Of(ExpiryTerms.Of(after), key), KeyLifetime.Forever, index.Id);
         }
     }
 

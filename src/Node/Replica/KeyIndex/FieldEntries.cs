@@ -26,9 +26,11 @@ internal sealed class FieldEntries
         _terms.Clear();
         _entries.Clear();
         if (record.IsEmpty || !index.Covers(key)) return _entries;
-        ReadTerms(index.Path, record);
+        var isOfExpiry = ExpiryIndex.HasId(index.Id);
+        if (isOfExpiry) ReadExpiries(record);
+        else ReadTerms(index.Path, record);
         if (_terms.Count > 1) SortTerms();
-        if (IsTooLarge(key.Length))
+        if (!isOfExpiry && IsTooLarge(key.Length))
         {
             var longest = _terms.Select(term => term.Lifetime).Aggregate(KeyLifetime.Longer);
             _terms.Clear();
@@ -37,6 +39,14 @@ internal sealed class FieldEntries
 
         foreach (var (term, lifetime) in _terms) _entries.Add(new KeyChange(IndexEntry.Of(term, key), lifetime) { Index = index.Id });
         return _entries;
+    }
+
+    /// <summary>The limit on siblings bounds these terms.</summary>
+    private void ReadExpiries(ReadOnlySpan<byte> record)
+    {
+        ExpiryTerms.Add(record, _found);
+        foreach (var term in _found) _terms.Add((term, KeyLifetime.Forever));
+        _found.Clear();
     }
 
     private void ReadTerms(FieldPath path, ReadOnlySpan<byte> record)

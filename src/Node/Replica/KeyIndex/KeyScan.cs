@@ -26,7 +26,7 @@ internal sealed class KeyScan(ImmutableArray<KeyIndex> indexes, IEnumerable<Lost
         if (indexes.IsEmpty) return new ReplicaRefusal(RefusalReason.IndexNotReady, "it has no key index");
 
         // A write can move a key between the two ranges, so the unknown terms are read both before and after the others.
-        var unknown = scan.Index == KeyChange.KeyOrder ? null : UnknownTerms();
+        var unknown = scan.Index == KeyChange.KeyOrder || ExpiryIndex.HasId(scan.Index) ? null : UnknownTerms();
         ReplicaKeyScan[] scans = unknown is null ? [scan] : [unknown, scan, unknown];
         var pages = new List<KeyIndexPage[]>(indexes.Length);
         foreach (var index in indexes)

@@ -34,6 +34,9 @@ internal sealed record ListCandidates(ReadOnlyMemory<byte> Prefix, ReadOnlyMemor
 {
     /// <inheritdoc cref="ReplicaKeyScan.ExpiredSince"/>
     public long? ExpiredSince { get; init; }
+
+    /// <summary>An <see cref="ExpiryIndex"/>, whose entries take the place of keys in the bound and the response; or null.</summary>
+    public FieldIndex? Index { get; init; }
 }
 
 /// <summary>A page of keys in byte order. Some may be deleted or expired.</summary>

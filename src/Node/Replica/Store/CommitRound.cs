@@ -81,7 +81,7 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
     public bool IsNoteFull => _keys?.Encoded.Length >= LimitBytes;
 
     /// <summary>True if <see cref="ReplaceUnread"/> cannot be used for a key, because its old entries must be removed.</summary>
-    public bool IsIndexed(ReadOnlySpan<byte> key) => _fields.Covers(key);
+    public bool IsIndexed(ReadOnlySpan<byte> key) => _fields.NeedsRecord(key);
 
     /// <summary>True if a write of this round has used the row.</summary>
     public bool Contains(RowId row) => _rows.ContainsKey(row);
@@ -155,6 +155,7 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
         row.IsPublished = true;
         var after = RowDigest.Of(encoded, row.Id.Key.Span);
         Batch.Put(row.Key.Span, encoded.Span);
+        if (_keys is not null) _fields.AddPlain(_keys, row.Id.Key.Span, stored.Lifetime, after.Lifetime);
         row.Change(encoded, after, decoded: null);
         NoteChange(row, stored, after);
     }

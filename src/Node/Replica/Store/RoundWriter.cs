@@ -72,7 +72,7 @@ internal sealed class RoundWriter(
         round.LogsDeltas = IsEnabled(GatedFeature.SiblingDeltas);
         round.NotesExpiry = IsEnabled(GatedFeature.IndexedExpiry);
         round.NotesSubleaves = IsEnabled(GatedFeature.Subleaves);
-        round.Indexes = fence.Ring?.Document.Indexes ?? Keys?.Declared ?? [];
+        round.Indexes = fence.Ring?.StoredIndexes ?? Keys?.Declared ?? [];
         while (!round.IsFull && TakeGroup(round))
         {
             LookUpNew(round);

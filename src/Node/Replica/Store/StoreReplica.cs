@@ -568,7 +568,7 @@ internal sealed class StoreReplica
     {
         if (_isCommitting || _fence.Ring is not { } ring) return;
         var oldest = _next.IsEmpty ? ring.Epoch : _next.RingEpoch;
-        if (oldest == ring.Epoch) Keys?.Declare(ring.Document.Indexes);
+        if (oldest == ring.Epoch) Keys?.Declare(ring.StoredIndexes);
         OnRingApplied?.Invoke(oldest);
     }
 

@@ -19,7 +19,10 @@ internal sealed class PageRead(WatchContext context, WatchTopic topic, PageQuery
     /// <summary>The candidates in order, each with the last entry of every member that has logged a change of it.</summary>
     private OrderedDictionary<ReadOnlyMemory<byte>, List<ChangeReport>> _candidates = new(KeyComparer.Instance);
 
-    /// <summary>For a listing, the first key that the candidates do not cover; empty if they reach the end.</summary>
+    /// <summary>Except for a replay, the position of each candidate in the index.</summary>
+    private readonly List<ReadOnlyMemory<byte>> _positions = [];
+
+    /// <summary>Except for a replay, the first position that the candidates do not cover; empty if they reach the end.</summary>
     private ReadOnlyMemory<byte> _next;
     private ReplayPage? _replay;
     private int _started;
@@ -29,20 +32,26 @@ internal sealed class PageRead(WatchContext context, WatchTopic topic, PageQuery
 
     private int KeyLimit => context.Environment.PageKeys;
 
+    private int WantedKeys => Math.Min(KeyLimit * Math.Max(1, query.Part.Count), CandidateLimit);
+
     private long NowSeconds => context.Environment.WallTime / 1_000;
 
     public void Begin()
     {
         if (!topic.Filter.IsPrefix)
         {
-            _candidates.Add(topic.Filter.Key, []);
+            Add(topic.Filter.Key, position: default);
             Advance();
         }
         else if (query is Listing listing)
         {
-            var wanted = Math.Min(KeyLimit * Math.Max(1, listing.Part.Count), CandidateLimit);
-            var request = new ListCandidates(topic.Filter.Key, listing.From, wanted) { ExpiredSince = listing.ExpiredSince };
-            context.Scheduler.Coordinate(request, response => OnCandidates(listing, response));
+            List(new ListCandidates(topic.Filter.Key, listing.From, WantedKeys) { ExpiredSince = listing.ExpiredSince }, AddKeys);
+        }
+        else if (query is Expirations period)
+        {
+            // It is unknown what share of a feed's entries a longer prefix has.
+            var wanted = topic.Filter.Key.Length > period.Index.Prefix.Length ? CandidateLimit : WantedKeys;
+            List(new ListCandidates(topic.Filter.Key, period.From, wanted) { Index = period.Index }, page => AddDue(period, page));
         }
         else
         {
@@ -50,7 +59,7 @@ internal sealed class PageRead(WatchContext context, WatchTopic topic, PageQuery
         }
     }
 
-    private void OnCandidates(Listing listing, IProtocolMessage response)
+    private void List(ListCandidates request, Action<CandidatePage> add) => context.Scheduler.Coordinate(request, response =>
     {
         if (response is not CandidatePage page)
         {
@@ -58,9 +67,35 @@ internal sealed class PageRead(WatchContext context, WatchTopic topic, PageQuery
             return;
         }
 
-        foreach (var key in page.Keys.Where(key => listing.Part.Contains(key.Span))) _candidates.Add(key, []);
         _next = page.Next;
+        add(page);
         Advance();
+    });
+
+    private void AddKeys(CandidatePage page)
+    {
+        foreach (var key in page.Keys.Where(key => query.Part.Contains(key.Span))) Add(key, position: key);
+    }
+
+    private void AddDue(Expirations period, CandidatePage page)
+    {
+        foreach (var entry in page.Keys)
+        {
+            var key = IndexEntry.KeyOf(entry);
+            if (!key.Span.StartsWith(topic.Filter.Key.Span) || !query.Part.Contains(key.Span) || !topic.IsWatched(key.Span)) continue;
+            if (period.EndsBefore(entry))
+            {
+                _next = entry;
+                return;
+            }
+
+            Add(key, entry);
+        }
+    }
+
+    private void Add(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> position)
+    {
+        if (_candidates.TryAdd(key, [])) _positions.Add(position);
     }
 
     private void OnChanges(ReplayPage? replay)
@@ -86,9 +121,9 @@ internal sealed class PageRead(WatchContext context, WatchTopic topic, PageQuery
         while (!IsFull() && _results.Remove(_finished, out var result) && (failure = result.Failure) is null)
         {
             _finished++;
-            if (!result.Key!.Exists && topic.Filter.IsPrefix && query is Listing) continue;
-            _keys.Add(result.Key);
-            _bytes += result.Key.Bytes;
+            if (!IsInPage(result.Key!)) continue;
+            _keys.Add(result.Key!);
+            _bytes += result.Key!.Bytes;
         }
 
         if (failure is not null || IsFull() || _finished == _candidates.Count)
@@ -112,11 +147,18 @@ internal sealed class PageRead(WatchContext context, WatchTopic topic, PageQuery
         bool IsFull() => _finished == KeyLimit || _bytes >= TopicEvents.BatchBytes;
     }
 
+    private bool IsInPage(ResolvedKey key) => query switch
+    {
+        Listing => key.Exists || !topic.Filter.IsPrefix,
+        Expirations period => period.Includes(key),
+        _ => true,
+    };
+
     private WatchPage FinishedPage()
     {
         if (_replay?.After(_keys, NowSeconds) is var (token, isLast)) return new WatchPage(_keys) { Token = token, IsLast = isLast };
-        var next = _finished < _candidates.Count ? _candidates.GetAt(_finished).Key : _next;
-        return new WatchPage(_keys) { Next = next, IsLast = next.IsEmpty };
+        var next = _finished < _candidates.Count ? _positions[_finished] : _next;
+        return new WatchPage(_keys) { Next = next, IsLast = next.IsEmpty || (query is Expirations period && period.EndsBefore(next)) };
     }
 
     private void End(WatchPage page)

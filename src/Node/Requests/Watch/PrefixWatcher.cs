@@ -24,6 +24,9 @@ internal sealed class PrefixWatcher(WatchContext context, WatchTopic topic, Watc
     /// <summary>The replay in progress: its limits, the version that it brings the watcher to, and the reason if it fails.</summary>
     private (Dictionary<ReplicaId, long> Until, long Version, WatchResetReason Reason)? _replay;
 
+    /// <summary>The expiries that the watcher reads before the replay; null for none.</summary>
+    private MissedExpiries? _expiries;
+
     /// <summary>The <see cref="TopicPositions.Version"/> that the watcher is in sync with.</summary>
     private long _version = TopicPositions.NoVersion;
 
@@ -54,13 +57,19 @@ internal sealed class PrefixWatcher(WatchContext context, WatchTopic topic, Watc
         if (_replay is null && _cursor < Topic.Events.Evicted) SkipEvents(WatchResetReason.SlowConsumer);
         if (_replay is null && _version != Topic.Positions.Version) BeginReplay(WatchResetReason.ChangesLost);
         if (!_isJoined) Serve();
+        else if (_expiries is { } expiries) RequestPage(expiries.NextPage);
         else if (_replay is { } replay) RequestPage(new Replay(_position!, replay.Until) { Part = Request.Part });
         else if (!SendEvents() && _position!.ListFrom is { } from) RequestPage(new Listing(from) { Part = Request.Part });
     }
 
     protected override void OnPage(WatchPage page)
     {
-        if (_replay is not { } replay)
+        if (_expiries is { } expiries)
+        {
+            _position = _position! with { NextExpiry = expiries.Pass(page) };
+            if (page.IsLast) _expiries = null;
+        }
+        else if (_replay is not { } replay)
         {
             _position = _position! with
             {
@@ -86,6 +95,15 @@ internal sealed class PrefixWatcher(WatchContext context, WatchTopic topic, Watc
         if (!events.IsEmpty) Send(events);
     }
 
+    /// <summary>The index needs a majority of every partition. The topic can wait for that without delaying the changes.</summary>
+    protected override bool TrySkipPage()
+    {
+        if (_expiries is null) return false;
+        _expiries = null;
+        SearchExpiries(_position!.NextExpiry);
+        return true;
+    }
+
     protected override string NextToken()
     {
         AdvancePosition();
@@ -95,7 +113,7 @@ internal sealed class PrefixWatcher(WatchContext context, WatchTopic topic, Watc
     /// <summary>Returns true if a batch was sent.</summary>
     private bool Join()
     {
-        (_isJoined, _replay, _replayNumber) = (true, null, 0);
+        (_isJoined, _replay, _expiries, _replayNumber) = (true, null, null, 0);
         _checkpoints.Clear();
         if (_position is { } resumed)
         {
@@ -132,10 +150,18 @@ internal sealed class PrefixWatcher(WatchContext context, WatchTopic topic, Watc
         }
 
         (_joinedAt, _cursor, _version) = (Topic.Join(), Topic.Events.End, TopicPositions.NoVersion);
-        // Expiries are not logged, so the topic must find those that the watcher has missed.
-        Topic.Expiries.LowerHorizon(_position.NextExpiry);
-        Context.Expiries.Update(Topic);
+        // Expiries are not logged. A feed has an index of those that the watcher has missed, and the topic finds all others.
+        var (since, now) = (_position.NextExpiry, Context.Environment.WallTime);
+        if (since <= now && Context.Expiries.IndexOf(Topic) is { } index)
+            _expiries = new MissedExpiries(new Expirations(index, since, now) { Part = Request.Part });
+        SearchExpiries(_expiries is null ? since : now);
         BeginReplay(reasonIfLost);
+    }
+
+    private void SearchExpiries(long since)
+    {
+        Topic.Expiries.LowerHorizon(since);
+        Context.Expiries.Update(Topic);
     }
 
     private void BeginReplay(WatchResetReason reasonIfLost)

@@ -108,10 +108,10 @@ internal sealed class ReplayFetch(WatchContext context, WatchTopic topic, Replay
 
     private void End()
     {
-        // The missing logs may be on a member that is down, so they are worth waiting for if the alternative is a reset.
-        if (_silent.Count > 0 && !_isOverloaded && context.Gaps.AreTooMany(_page.WithGaps(nowSeconds: 0)))
+        // The missing logs may be on a member that is down. A gap would stay in the token, and could cause a reset later.
+        if (_silent.Count > 0 && !_isOverloaded && _formerMembers.Exists(_page.IsMissing))
         {
-            _formerMembers.ForEach(_page.PostponeIfMissing);
+            _formerMembers.FindAll(_page.IsMissing).ForEach(_page.Postpone);
             foreach (var member in _silent) context.Feeds.Resubscribe(topic, member);
         }
 

@@ -18,11 +18,11 @@ internal sealed class ReplayPage(PrefixToken since, Ring ring)
         if (isBetter) _pages[member] = page;
     }
 
-    /// <summary>Leaves a member's position unchanged, unless its log has been found.</summary>
-    public void PostponeIfMissing(int member)
-    {
-        if (_pages[member] is { HasGap: true, Changes.IsEmpty: true, IsEnd: true }) _pages.Remove(member);
-    }
+    /// <summary>True if no node has sent the log of a former member.</summary>
+    public bool IsMissing(int member) => _pages[member] is { HasGap: true, Changes.IsEmpty: true, IsEnd: true };
+
+    /// <summary>Leaves a member's position unchanged.</summary>
+    public void Postpone(int member) => _pages.Remove(member);
 
     /// <summary>The changed keys, oldest first, each with the members' entries for it.</summary>
     public OrderedDictionary<ReadOnlyMemory<byte>, List<ChangeReport>> Candidates(int limit)

@@ -11,7 +11,7 @@ internal sealed class ExpiryBudget(int limit)
 /// <summary>Tracks when the values of a topic expire, because an ordinary key expires without a commit to report.</summary>
 /// <remarks>
 /// If the budget is spent, the latest times are dropped, and only the earliest of those is kept as the <see cref="Horizon"/>. A resumed
-/// watcher also lowers the horizon, because another node has read its values. At the horizon, the topic lists its prefix to find the values
+/// watcher also lowers the horizon, because another node has read its values. At the horizon, an <see cref="ExpirySearch"/> finds the values
 /// that have expired, and the next ones to expire. All times are Unix milliseconds.
 /// </remarks>
 internal sealed class TopicExpiries(ExpiryBudget budget)
@@ -25,8 +25,11 @@ internal sealed class TopicExpiries(ExpiryBudget budget)
     /// <summary>The earliest time at which an untracked value may expire.</summary>
     public long Horizon { get; private set; } = ResolvedKey.Never;
 
-    /// <summary>The horizon at which the listing in progress began.</summary>
+    /// <summary>The earliest time that the search in progress may still find.</summary>
     public long ListingFrom { get; private set; } = ResolvedKey.Never;
+
+    /// <summary>True once a search has found too many keys to list them again.</summary>
+    public bool IsPrefixLarge { get; set; }
 
     /// <summary>The earliest tracked time.</summary>
     public long NextTracked => _byTime.Count > 0 ? _byTime.Min.Time : ResolvedKey.Never;
@@ -39,10 +42,11 @@ internal sealed class TopicExpiries(ExpiryBudget budget)
     /// <summary>Tracks the result of a read. Returns true if it must be published, because a value may have expired.</summary>
     public bool Observe(ResolvedKey resolved)
     {
+        var isSought = resolved.ExpiredAt >= Math.Min(Horizon, ListingFrom);
         var wasTracked = _byKey.TryGetValue(resolved.Key, out var time);
-        if (wasTracked && time == resolved.NextExpiry) return false;
+        if (wasTracked && time == resolved.NextExpiry) return isSought;
         if (wasTracked) Remove((time, resolved.Key));
-        var isExpiry = wasTracked || resolved.ExpiredAt >= Math.Min(Horizon, ListingFrom);
+        var isExpiry = wasTracked || isSought;
         if (resolved.NextExpiry == ResolvedKey.Never) return isExpiry;
 
         _byKey.Add(resolved.Key, resolved.NextExpiry);
@@ -60,6 +64,8 @@ internal sealed class TopicExpiries(ExpiryBudget budget)
     public void LowerHorizon(long time) => Horizon = Math.Min(Horizon, time);
 
     public void BeginListing() => (ListingFrom, Horizon) = (Horizon, ResolvedKey.Never);
+
+    public void AdvanceListing(long time) => ListingFrom = Math.Max(ListingFrom, time);
 
     public void EndListing() => ListingFrom = ResolvedKey.Never;
 

@@ -10,7 +10,7 @@ internal sealed class WatchContext
         Feeds = new ChangeFeeds(environment, Scheduler, changes);
         Resolver = new KeyResolver(environment, Scheduler, results);
         Pages = new PageReader(this);
-        Expiries = new ExpiryMonitor(environment, Scheduler, Resolver, Pages);
+        Expiries = new ExpiryMonitor(this);
     }
 
     public WatchEnvironment Environment { get; }

@@ -23,6 +23,22 @@ internal sealed record Listing(ReadOnlyMemory<byte> From) : PageQuery
     public override int GetHashCode() => KeyComparer.Instance.GetHashCode(From);
 }
 
+/// <summary>A page of the keys whose values have expired in a period, in the order of a feed's <see cref="ExpiryIndex"/>.</summary>
+/// <param name="Index">The index.</param>
+/// <param name="Since">The start of the period, in Unix milliseconds.</param>
+/// <param name="Until">Its inclusive end, which has passed.</param>
+internal sealed record Expirations(FieldIndex Index, long Since, long Until) : PageQuery
+{
+    /// <summary>The first entry of the page.</summary>
+    public ReadOnlyMemory<byte> From { get; init; } = ExpiryIndex.TermOf(Since);
+
+    /// <summary>True if an entry lies after the period.</summary>
+    public bool EndsBefore(ReadOnlyMemory<byte> entry) => ExpiryIndex.TimeOf(entry.Span) > Until;
+
+    /// <summary>False for a key that only shares a second with the period, or whose entry is outdated.</summary>
+    public bool Includes(ResolvedKey key) => !key.Exists || key.ExpiredAt >= Since || key.NextExpiry <= Until;
+}
+
 /// <summary>A page of the keys that have changed since a token.</summary>
 /// <param name="Since">The token.</param>
 /// <param name="Until">The present members to ask, each with the position from which on the watcher receives its changes as events.</param>
@@ -44,7 +60,7 @@ internal sealed class WatchPage(IReadOnlyList<ResolvedKey> keys)
 
     public bool IsLast { get; init; }
 
-    /// <summary>For a listing, the start of the next page.</summary>
+    /// <summary>Except for a replay, the start of the next page; empty if there are no further keys.</summary>
     public ReadOnlyMemory<byte> Next { get; init; }
 
     /// <summary>For a replay, the token after this page; null if the members no longer have the changes that it needs.</summary>

@@ -95,6 +95,9 @@ internal abstract class Watcher
     /// <summary>Handles the requested page while the consumer is waiting.</summary>
     protected abstract void OnPage(WatchPage page);
 
+    /// <summary>Called when the requested page has failed. Returns true if the watcher can continue without it.</summary>
+    protected virtual bool TrySkipPage() => false;
+
     /// <summary>The token that is valid after the events sent so far.</summary>
     protected abstract string NextToken();
 
@@ -117,7 +120,7 @@ internal abstract class Watcher
             _isAwaitingPage = false;
             // A page is not kept for a consumer that is busy with a progress batch. An established watch outlasts failures.
             if (IsWaiting && page.Failure is null) OnPage(page);
-            else if (!_hasResponded && page.Failure is { } failure and not Overloaded) Fail(failure);
+            else if (page.Failure is { } failure and not Overloaded && !TrySkipPage() && !_hasResponded) Fail(failure);
             Advance();
         });
     }

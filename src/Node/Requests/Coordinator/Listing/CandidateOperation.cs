@@ -23,8 +23,10 @@ internal sealed class CandidateOperation(Coordinator coordinator, ulong ticket, 
         _index = new IndexRead(Coordinator, this, Coordinator.IndexQuorumsOf(Ring, LevelOf(Ring, request.Prefix)))
         {
             ExpiredSince = request.ExpiredSince,
+            Field = request.Index,
         };
-        _index.Begin(KeyBounds.OfPrefix(request.Prefix).Intersect(new KeyBounds(request.From, default)), request.WantedKeys);
+        var range = new KeyBounds(request.From, default);
+        _index.Begin(request.Index is null ? KeyBounds.OfPrefix(request.Prefix).Intersect(range) : range, request.WantedKeys);
         TryComplete();
     }
 
@@ -42,11 +44,15 @@ internal sealed class CandidateOperation(Coordinator coordinator, ulong ticket, 
         Begin();
     }
 
-    private ReadOnlyMemory<byte> Next() => TransactionKeys.Contains(request.Prefix.Span) ? default : TransactionKeys.Skip(_index.Next);
+    private ReadOnlyMemory<byte> Next()
+    {
+        if (request.Index is not null) return _index.Next;
+        return TransactionKeys.Contains(request.Prefix.Span) ? default : TransactionKeys.Skip(_index.Next);
+    }
 
     private void TryComplete()
     {
-        if (_index.IsComplete) RespondAndEnd(new CandidatePage(_index.Candidates().ConvertAll(found => found.Key), Next()));
+        if (_index.IsComplete) RespondAndEnd(new CandidatePage(_index.Candidates().ConvertAll(found => found.Position), Next()));
         else if (_index.Failure is { } failure) RespondAndEnd(failure);
     }
 }
