@@ -26,7 +26,7 @@ internal sealed class KeyResolver(WatchEnvironment environment, WatchScheduler s
 {
     private const long GraceMilliseconds = 20;
     private const long MaximumBackoffMilliseconds = 2_000;
-    private const int ReadLimit = 64;
+    private const int ReadLimit = 256;
     private const int CoveredLimit = 8_192;
 
     private readonly Dictionary<ReadOnlyMemory<byte>, PendingKey> _pending = new(KeyComparer.Instance);

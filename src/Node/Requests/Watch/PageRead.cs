@@ -8,7 +8,7 @@ namespace AkkaKv.Node;
 /// <remarks>An ordinary listing would not do, because it can show a value that only a minority holds.</remarks>
 internal sealed class PageRead(WatchContext context, WatchTopic topic, PageQuery query, Action<WatchPage> then)
 {
-    private const int WindowLimit = 32;
+    private const int WindowLimit = 128;
 
     /// <summary>The maximum number of candidates that a listing requests to find those of one part.</summary>
     private const int CandidateLimit = 4_096;

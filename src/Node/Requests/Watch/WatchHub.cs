@@ -160,7 +160,9 @@ internal sealed class WatchHub : IFeedListener, IResolverListener
     void IFeedListener.OnChange(ChangeReport report)
     {
         _context.Feeds.Change(report.Source);
-        _context.Resolver.Report(report);
+        // A subscription covers all parts of its prefix, most of which other nodes may serve.
+        if (IsWatched(report.Key)) _context.Resolver.Report(report);
+        else report.Close();
     }
 
     void IFeedListener.OnSessionLost(ReplicaId member)
@@ -168,7 +170,7 @@ internal sealed class WatchHub : IFeedListener, IResolverListener
         foreach (var topic in _topics.Values) topic.Positions.Unconfirm(member);
     }
 
-    bool IResolverListener.IsWatched(ReadOnlyMemory<byte> key)
+    public bool IsWatched(ReadOnlyMemory<byte> key)
     {
         foreach (var topic in _topics.Match(key, _matches))
         {
