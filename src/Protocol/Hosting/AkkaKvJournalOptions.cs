@@ -78,6 +78,12 @@ public sealed class AkkaKvJournalOptions : JournalOptions
     /// </summary>
     public bool? AllEvents { get; set; }
 
+    /// <summary>
+    /// The least time between two trims, which free the index rows of deleted events: from 5 minutes to 30 days, or zero for no automatic
+    /// trims. The default is 1 day.
+    /// </summary>
+    public TimeSpan? TrimInterval { get; set; }
+
     /// <summary>How often a live <c>AllEvents</c> query looks for events that are not in the index. The default is 10 minutes.</summary>
     public TimeSpan? BackfillInterval { get; set; }
 
@@ -143,5 +149,6 @@ public sealed class AkkaKvJournalOptions : JournalOptions
         .Add("head-interval", HeadInterval)
         .Add("claims", Claims)
         .Add("all-events", AllEvents)
+        .Add("trim-interval", TrimInterval)
         .Add("plugin-dispatcher", PluginDispatcher))).Append(SharedHocon());
 }

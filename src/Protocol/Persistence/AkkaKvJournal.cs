@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using Akka.Actor;
 using Akka.Configuration;
+using Akka.Event;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
 using AkkaKv.Protocol.PersistenceWire;
@@ -16,6 +18,7 @@ namespace AkkaKv.Protocol;
 /// written.</para>
 /// <para>The events of one <c>PersistAll</c> call are atomic: a recovery replays all of them or none. Pending events are batched.</para>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class AkkaKvJournal : AsyncWriteJournal
 {
     /// <summary>Space reserved for a row's fields other than its events.</summary>
@@ -38,6 +41,11 @@ public sealed class AkkaKvJournal : AsyncWriteJournal
         _store = persistence.StoreFor(_settings);
         var requests = new PersistenceRequests(_store, _settings, new WriteIdSource(), _time, Random.Shared.NextDouble);
         _log = new EventLog(requests, _settings, Guid.NewGuid, persistence.Stopped);
+        var logger = Context.GetLogger();
+        var trim = new AutomaticTrim(
+            requests, _settings, _time.GetUtcNow, Guid.NewGuid,
+            e => logger.Warning("Could not trim the indexes of the journal, and will try again: {0}", e.Message), persistence.Stopped);
+        _log.EventsRemoved += trim.EventsRemoved;
     }
 
     /// <inheritdoc/>

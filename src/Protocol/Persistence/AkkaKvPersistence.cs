@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
@@ -118,6 +119,7 @@ public sealed class AkkaKvPersistenceSetup : Setup
     }
 
     /// <summary>Creates a setup that uses the given client.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public AkkaKvPersistenceSetup(AkkaKvClient client)
         : this((IAkkaKvClient)client)
     {

@@ -46,6 +46,9 @@ internal sealed class EventLog
         _deleted = new DeletedRows(_rows, requests, settings, stopped);
     }
 
+    /// <inheritdoc cref="DeletedRows.Removed"/>
+    public event Action? EventsRemoved { add => _deleted.Removed += value; remove => _deleted.Removed -= value; }
+
     /// <summary>Returns the tag, or throws <see cref="ArgumentException"/> if it cannot be indexed.</summary>
     public string CheckedTag(string tag) => _tags.Checked(tag);
 

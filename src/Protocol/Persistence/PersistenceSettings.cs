@@ -48,6 +48,14 @@ internal sealed record PersistenceSettings
     /// <summary>True to maintain the index of all events.</summary>
     public bool AllEvents { get; init; }
 
+    /// <summary>The least time between two automatic trims; null for none.</summary>
+    public TimeSpan? TrimInterval { get; init; } = TimeSpan.FromDays(1);
+
+    /// <summary>True if every read is known to see every acknowledged write, whatever the number of replicas.</summary>
+    public bool HasOverlappingQuorums => Write == Consistency.All || Read == Consistency.All
+        || (Write == Consistency.EachQuorum && Read == Consistency.LocalQuorum)
+        || (IsGlobalMajority(Write) && IsGlobalMajority(Read));
+
     /// <summary>The maximum number of snapshots kept per persistent actor.</summary>
     public int Snapshots { get; init; } = 16;
 
@@ -75,8 +83,21 @@ internal sealed record PersistenceSettings
             HeadInterval = Number(config, "head-interval", defaults.HeadInterval, 1, 1_000_000),
             Claims = Number(config, "claims", defaults.Claims, 1, 10_000_000),
             AllEvents = config.GetBoolean("all-events", defaults.AllEvents),
+            TrimInterval = Interval(config, "trim-interval", defaults.TrimInterval),
             Snapshots = Number(config, "snapshots", defaults.Snapshots, 2, 1000),
         };
+    }
+
+    private static bool IsGlobalMajority(Consistency level) => level == Consistency.Quorum || level == Consistency.EachQuorum;
+
+    private static TimeSpan? Interval(Config config, string key, TimeSpan? byDefault)
+    {
+        if (config.GetString(key, "") == "off") return null;
+        var interval = config.GetTimeSpan(key, byDefault, allowInfinite: false);
+        if (interval == TimeSpan.Zero) return null;
+        return interval >= AutomaticTrim.PollInterval && interval <= TimeSpan.FromDays(30)
+            ? interval
+            : throw Wrong(key, $"is {interval}; it must be off, or from 5 minutes to 30 days");
     }
 
     private static Guid? Id(Config config, string key)

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace AkkaKv.Protocol;
 
 /// <summary>
@@ -5,6 +7,7 @@ namespace AkkaKv.Protocol;
 /// Clients cannot write these keys. Those that the nodes actually use are also hidden (<see cref="IsInternal"/>).
 /// </summary>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ReservedKeys
 {
     internal static ReadOnlySpan<byte> TransactionPrefix => "\0akkakv/txn/"u8;

@@ -23,6 +23,18 @@ public sealed class PersistenceSettingsTests
         Assert.Contains("cluster-id is 'east'", error.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("", 24.0)]
+    [InlineData("trim-interval = 2h", 2.0)]
+    [InlineData("trim-interval = off", null)]
+    [InlineData("trim-interval = 0ms", null)]
+    public void Trim_interval_should_be_a_day_unless_it_is_set_or_off(string setting, double? hours) =>
+        Assert.Equal(hours, SettingsWith($"akka.persistence.journal.akkakv {{ {setting} }}").TrimInterval?.TotalHours);
+
+    [Fact]
+    public void Short_trim_interval_should_be_rejected() =>
+        Assert.Throws<ConfigurationException>(() => SettingsWith("akka.persistence.journal.akkakv.trim-interval = 1s"));
+
     private static PersistenceSettings SettingsWith(string hocon)
     {
         var system = ConfigurationFactory.ParseString(hocon).WithFallback(AkkaKvPersistence.DefaultConfig());

@@ -18,6 +18,9 @@ internal sealed class DeletedRows
         _deferred = new DeferredRemovals(requests, RemoveAsync, stopped);
     }
 
+    /// <summary>Raised after rows of an application's actor have been removed.</summary>
+    public event Action? Removed;
+
     public void RemoveLater(string persistenceId) => _deferred.Add(persistenceId);
 
     /// <summary>Removes an actor's deleted rows now, or in the background if a backup is running.</summary>
@@ -71,6 +74,7 @@ internal sealed class DeletedRows
                 .ConfigureAwait(false);
             await _rows.NoteAsync(persistenceId, new JournalHead(0, 0, next - 1, 0), operation).ConfigureAwait(false);
             batch.Clear();
+            if (!ReservedKeys.IsInternal(_rows.PrefixOf(persistenceId))) Removed?.Invoke();
         }
     }
 }

@@ -19,6 +19,9 @@ internal sealed class IndexTrim(PersistenceRequests requests, PersistenceSetting
 
     private const int CachedHeads = 100_000;
 
+    /// <summary>Bounds the memory for one index. The scan finds further rows one at a time.</summary>
+    private const int ListedRows = 1_000_000;
+
     private readonly RepairScope _scope = new(RepairMode.Requested);
     private readonly LogRows _events = new(EventLog.Kind, requests, settings);
     private readonly Dictionary<string, long> _purgedTo = new(StringComparer.Ordinal);
@@ -29,18 +32,25 @@ internal sealed class IndexTrim(PersistenceRequests requests, PersistenceSetting
 
     public long RemainingRows { get; private set; }
 
+    /// <summary>Returns false, and changes nothing, if another trim is running or has ended within <paramref name="pause"/>.</summary>
     /// <exception cref="AkkaKvException">The cluster failed. Repeating the trim completes it.</exception>
-    public async Task RunAsync(DateTimeOffset now, CancellationToken cancellationToken)
+    public async Task<bool> TryRunAsync(TrimLease lease, TimeSpan pause, Func<DateTimeOffset> now, CancellationToken cancellationToken)
     {
-        var writtenBefore = (now - MinimumAge).ToUnixTimeMilliseconds();
-        await foreach (var log in new LogListing(requests, settings, _scope, []).IndexesAsync(cancellationToken).ConfigureAwait(false))
+        var listing = new LogListing(requests, settings, _scope, []) { NumberLimit = ListedRows };
+        if (!await listing.HasIndexesAsync(cancellationToken).ConfigureAwait(false)) return true;
+        if (!await lease.TryAcquireAsync(pause, cancellationToken).ConfigureAwait(false)) return false;
+        var writtenBefore = (now() - MinimumAge).ToUnixTimeMilliseconds();
+        await foreach (var log in listing.IndexesAsync(cancellationToken).ConfigureAwait(false))
         {
-            await TrimAsync(log, writtenBefore, cancellationToken).ConfigureAwait(false);
+            await TrimAsync(log, lease, writtenBefore, cancellationToken).ConfigureAwait(false);
             Indexes++;
         }
+
+        await lease.ReleaseAsync(cancellationToken).ConfigureAwait(false);
+        return true;
     }
 
-    private async Task TrimAsync(ListedLog log, long writtenBefore, CancellationToken cancellationToken)
+    private async Task TrimAsync(ListedLog log, TrimLease lease, long writtenBefore, CancellationToken cancellationToken)
     {
         var scan = new LogScan(log, requests, settings, _scope, isReplaced: false);
         await scan.ReadHeadAsync(cancellationToken).ConfigureAwait(false);
@@ -48,6 +58,7 @@ internal sealed class IndexTrim(PersistenceRequests requests, PersistenceSetting
         var end = 0L;
         await foreach (var row in scan.ReadRowsAsync(cancellationToken).ConfigureAwait(false))
         {
+            await lease.KeepAsync(cancellationToken).ConfigureAwait(false);
             if (row.Number <= end)
             {
                 // An interrupted trim has merged this row already.
@@ -60,11 +71,11 @@ internal sealed class IndexTrim(PersistenceRequests requests, PersistenceSetting
             end = row.Entry.Last;
             var isFree = row.WrittenAt > 0 && row.WrittenAt < writtenBefore && end <= scan.Head.Highest
                 && await AreAllRemovedAsync(row.Entry, cancellationToken).ConfigureAwait(false);
-            if (!isFree || !Continues(run, row)) await MergeAsync(scan, log, run, cancellationToken).ConfigureAwait(false);
+            if (!isFree || !Continues(run, row)) await MergeAsync(scan, log, run, lease, cancellationToken).ConfigureAwait(false);
             if (isFree) run.Add(row);
         }
 
-        await MergeAsync(scan, log, run, cancellationToken).ConfigureAwait(false);
+        await MergeAsync(scan, log, run, lease, cancellationToken).ConfigureAwait(false);
     }
 
     private static bool Continues(List<ScannedRow> run, ScannedRow row)
@@ -75,10 +86,11 @@ internal sealed class IndexTrim(PersistenceRequests requests, PersistenceSetting
     }
 
     /// <summary>Extends the first row over the others, removes those, and clears the list.</summary>
-    private async Task MergeAsync(LogScan scan, ListedLog log, List<ScannedRow> run, CancellationToken cancellationToken)
+    private async Task MergeAsync(LogScan scan, ListedLog log, List<ScannedRow> run, TrimLease lease, CancellationToken cancellationToken)
     {
         if (run is [var first, .., var last])
         {
+            await lease.KeepAsync(cancellationToken).ConfigureAwait(false);
             var entry = new Entry { Last = last.Entry.Last, Batch = first.Entry.Batch, AllowsTrim = last.Entry.AllowsTrim };
             // The claim of the last row tells the next trim whether its writer has also written the following row.
             var claim = last.State.Accepted!.Accepted;

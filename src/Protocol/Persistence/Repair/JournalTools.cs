@@ -51,12 +51,22 @@ internal sealed class JournalTools(IKeyValueStore store, TimeSpan timeout, TimeP
             await new LateDeletions(RequestsOf(settings), settings, exported, append).RunAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Trims the indexes of a journal, and returns the completed trim.</summary>
+    /// <summary>Trims the indexes of a journal, and returns the completed trim. Waits for a trim that is already running.</summary>
     public async Task<IndexTrim> TrimAsync(string keyPrefix, CancellationToken cancellationToken)
     {
         var settings = SettingsOf(keyPrefix);
-        var trim = new IndexTrim(RequestsOf(settings), settings);
-        await trim.RunAsync(time.GetUtcNow(), cancellationToken).ConfigureAwait(false);
+        var requests = RequestsOf(settings);
+        var trim = new IndexTrim(requests, settings);
+        var lease = new TrimLease(requests, settings, Guid.NewGuid(), time.GetUtcNow);
+        var started = requests.Begin(cancellationToken);
+        while (!await trim.TryRunAsync(lease, TimeSpan.Zero, time.GetUtcNow, cancellationToken).ConfigureAwait(false))
+        {
+            // The lease of a process that has crashed would have expired by now.
+            if (requests.Elapsed(started) > 2 * TrimLease.Duration)
+                throw new AkkaKvException(new NotReady("another process is still trimming this journal"));
+            await requests.WaitAsync(RequestTimeout, cancellationToken).ConfigureAwait(false);
+        }
+
         return trim;
     }
 

@@ -48,18 +48,19 @@ internal sealed class LogListing(PersistenceRequests requests, PersistenceSettin
             .SelectMany(other => ActorKinds.Append(TagIndex.Kind).Append(AllEventsIndex.Kind).Select(kind => $"{other}{kind}/")),
     ];
 
+    /// <summary>The maximum number of <see cref="ListedLog.Numbers"/> of a log. Further rows are not listed.</summary>
+    public int NumberLimit { get; init; } = int.MaxValue;
+
     /// <summary>A log without keys.</summary>
     public ListedLog Empty(string kind, string id) => new(kind, id, $"{settings.KeyPrefix}{kind}/{id}/");
 
     /// <summary>True if any actor has a log of events.</summary>
-    public async Task<bool> HasEventsAsync(CancellationToken cancellationToken)
-    {
-        var prefix = UnicodeText.ToUtf8($"{settings.KeyPrefix}{EventLog.Kind}/");
-        var page = await requests.ListAsync(prefix, default, requests.Begin(cancellationToken)).ConfigureAwait(false);
-        while (page.Rows.IsEmpty && !page.Next.IsEmpty)
-            page = await requests.ListAsync(prefix, page.Next, requests.Begin(cancellationToken)).ConfigureAwait(false);
-        return !page.Rows.IsEmpty;
-    }
+    public Task<bool> HasEventsAsync(CancellationToken cancellationToken) => HasKeysAsync(EventLog.Kind, cancellationToken);
+
+    /// <summary>True if there is an index of a tag, or of all events.</summary>
+    public async Task<bool> HasIndexesAsync(CancellationToken cancellationToken) =>
+        await HasKeysAsync(TagIndex.Kind, cancellationToken).ConfigureAwait(false)
+        || await HasKeysAsync(AllEventsIndex.Kind, cancellationToken).ConfigureAwait(false);
 
     /// <summary>The index of each tag, and then the index of all events.</summary>
     public async IAsyncEnumerable<ListedLog> IndexesAsync([EnumeratorCancellation] CancellationToken cancellationToken)
@@ -110,6 +111,15 @@ internal sealed class LogListing(PersistenceRequests requests, PersistenceSettin
         return leftEnd.AsSpan().SequenceCompareTo(rightEnd);
     }
 
+    private async Task<bool> HasKeysAsync(string kind, CancellationToken cancellationToken)
+    {
+        var prefix = UnicodeText.ToUtf8($"{settings.KeyPrefix}{kind}/");
+        var page = await requests.ListAsync(prefix, default, requests.Begin(cancellationToken)).ConfigureAwait(false);
+        while (page.Rows.IsEmpty && !page.Next.IsEmpty)
+            page = await requests.ListAsync(prefix, page.Next, requests.Begin(cancellationToken)).ConfigureAwait(false);
+        return !page.Rows.IsEmpty;
+    }
+
     /// <summary>An ID can contain slashes, so the keys of one log can lie between those of another.</summary>
     private async IAsyncEnumerable<ListedLog> LogsAsync(string kind, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -129,7 +139,7 @@ internal sealed class LogListing(PersistenceRequests requests, PersistenceSettin
                 while (open.TryPeek(out var last) && !keyPrefix.StartsWith(last.KeyPrefix, StringComparison.Ordinal))
                     yield return Completed(open.Pop());
                 if (!open.TryPeek(out var current) || current.Id != id) open.Push(Empty(kind, id));
-                if (parsed.Number is not { } number) continue;
+                if (parsed.Number is not { } number || open.Peek().Numbers.Count == NumberLimit) continue;
                 open.Peek().Numbers.Add(number);
                 if (kind == SnapshotLog.Kind) open.Peek().Origins[number] = scope.OriginOf(key.Span, found, isSnapshot: true);
             }

@@ -33,6 +33,10 @@ internal sealed class JournalProcess : IDisposable
 
     public void Dispose() => _stopped.Cancel();
 
+    /// <summary>Trims after deletions, as the journal plugin does.</summary>
+    public void TrimAutomatically(Func<DateTimeOffset> now, Action<Exception> failed) =>
+        _log.EventsRemoved += new AutomaticTrim(Requests, Settings, now, _chance.Guid, failed, _stopped.Token).EventsRemoved;
+
     /// <summary>Recovers an actor as Akka does: from its latest snapshot and the events after it.</summary>
     public async Task<List<string>> RecoverAsync(string id)
     {

@@ -221,13 +221,11 @@ public sealed class JournalRepairTests
         var busy = _world.NewProcess(_cluster);
         await busy.DeleteBeforeSnapshotAsync("busy", (await WriteAsync(_cluster, "busy", rows: 60)).Count);
         var kept = await WriteAsync(_cluster, "kept", rows: 10);
-        var trim = new IndexTrim(busy.Requests, _world.Settings);
-        await trim.RunAsync(_cluster.Now, default);
+        var trim = await TrimAsync(busy.Requests);
         Assert.Equal(0, trim.RemovedRows);
 
         await _world.PassAsync((int)IndexTrim.MinimumAge.TotalMilliseconds);
-        trim = new IndexTrim(busy.Requests, _world.Settings);
-        await trim.RunAsync(_cluster.Now, default);
+        trim = await TrimAsync(busy.Requests);
         await idle.PersistAsync("idle", idleState);
 
         Assert.Equal(2 * 59, trim.RemovedRows);
@@ -257,10 +255,8 @@ public sealed class JournalRepairTests
         var kept = await WriteAsync(_cluster, "kept", rows: 3);
         await _world.PassAsync((int)IndexTrim.MinimumAge.TotalMilliseconds);
 
-        var rejected = new IndexTrim(_world.NewProcess(new RejectingPuts(_cluster)).Requests, _world.Settings);
-        await rejected.RunAsync(_cluster.Now, default);
-        var repeated = new IndexTrim(_world.NewProcess(_cluster).Requests, _world.Settings);
-        await repeated.RunAsync(_cluster.Now, default);
+        var rejected = await TrimAsync(_world.NewProcess(new RejectingPuts(_cluster, "akka-persistence/tag/", "akka-persistence/all/")).Requests);
+        var repeated = await TrimAsync(_world.NewProcess(_cluster).Requests);
 
         Assert.Equal((0, 2 * 9), (rejected.RemovedRows, repeated.RemovedRows));
         await AssertQueriesAgreeAsync(_cluster, "kept", kept);
@@ -271,6 +267,14 @@ public sealed class JournalRepairTests
         .. cluster.Keys.Where(key => key.StartsWith($"{Journal}{id}/", StringComparison.Ordinal))
             .Select(key => LogKey.Parse(Encoding.UTF8.GetBytes(key))?.Number).OfType<long>().Order(),
     ];
+
+    private async Task<IndexTrim> TrimAsync(PersistenceRequests requests)
+    {
+        var trim = new IndexTrim(requests, _world.Settings);
+        var lease = new TrimLease(requests, _world.Settings, _world.Chance.Guid(), () => _cluster.Now);
+        Assert.True(await trim.TryRunAsync(lease, TimeSpan.Zero, () => _cluster.Now, default));
+        return trim;
+    }
 
     private async Task<List<string>> WriteAsync(HistoryStore cluster, string id, int rows)
     {
@@ -310,12 +314,12 @@ public sealed class JournalRepairTests
     }
 
     /// <summary>Responds as strong keys do if somebody else has written them first.</summary>
-    private sealed class RejectingPuts(IKeyValueStore store, string prefix = "") : IKeyValueStore
+    private sealed class RejectingPuts(IKeyValueStore store, params string[] prefixes) : IKeyValueStore
     {
         public Task WhenServing => store.WhenServing;
 
         public Task<ClientReply> SendAsync(ClientRequest request, CancellationToken cancellationToken) =>
-            request is Put && request.Key.Span.StartsWith(Encoding.UTF8.GetBytes(prefix))
+            request is Put && prefixes.Any(prefix => request.Key.Span.StartsWith(Encoding.UTF8.GetBytes(prefix)))
                 ? Task.FromResult<ClientReply>(new PreconditionFailed("", ""))
                 : store.SendAsync(request, cancellationToken);
 
