@@ -16,8 +16,7 @@ internal static class SingletonWatch
     /// <param name="lost">Stops the singleton without waiting for its manager.</param>
     public static async Task WhenStoppedAsync(ExtendedActorSystem system, string leaseName, CancellationToken lost)
     {
-        // The manager names its lease after its own path.
-        var prefix = $"{system.Name}-singleton-";
+        var prefix = ActorLeases.SingletonPrefixOf(system);
         if (!leaseName.StartsWith(prefix, StringComparison.Ordinal)
             || !ActorPath.TryParse(leaseName[prefix.Length..], out var path)
             || system.Provider.RootGuardian.GetChild(path.Elements) is not ActorRefWithCell manager)

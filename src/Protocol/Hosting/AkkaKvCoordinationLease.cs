@@ -155,7 +155,9 @@ public sealed class AkkaKvCoordinationLease : Lease
 
         var name = Settings.OwnerName[..Math.Min(Settings.OwnerName.Length, MaximumNameLength)];
         var (lease, _) = await LeaseRequest.AcquireAsync(_client, _key, name, _timing, TimeSpan.Zero, deadline.Token).ConfigureAwait(false);
-        return lease is null ? null : _grant = new LeaseGrant(lease, _log);
+        if (lease is null) return null;
+        ActorLeases.Of(_system).Add(this);
+        return _grant = new LeaseGrant(lease, _log);
     }
 
     private async Task<bool> TryReleaseAsync(CancellationToken cancellationToken)
