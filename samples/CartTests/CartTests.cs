@@ -1,5 +1,4 @@
 using AkkaKv;
-using AkkaKv.Protocol;
 using AkkaKv.Testing;
 using Xunit;
 
@@ -44,7 +43,7 @@ public class CartTests
     public async Task Outage_is_reported_to_the_caller()
     {
         await using var kv = new InMemoryAkkaKv();
-        kv.FailNext(new NotEnoughReplicas(2, 1));
+        kv.FailNext();
 
         await Assert.ThrowsAsync<AkkaKvUnavailableException>(() => new Cart(kv, "ada").SetQuantityAsync("apple", 1));
     }

@@ -14,7 +14,7 @@ using var host = builder.Build();
 await host.StartAsync();
 var (system, kv) = (host.Services.GetRequiredService<ActorSystem>(), host.Services.GetRequiredService<IAkkaKvClient>());
 var journal = PersistenceQuery.Get(system).ReadJournalFor<AkkaKvReadJournal>(AkkaKvReadJournal.Identifier);
-var done = await kv.GetAsync<long>("projection/orders");
+var done = await kv.GetValueAsync<long>("projection/orders") ?? 0;
 Console.WriteLine($"Resuming after offset {done}");
 await journal.EventsByTag("order", Offset.Sequence(done)).SelectAsync(1, async e =>
 {

@@ -5,7 +5,6 @@ using Akka.Streams;
 using Akka.Streams.Dsl;
 using AkkaKv;
 using AkkaKv.Hosting;
-using AkkaKv.Protocol;
 
 namespace Shop;
 
@@ -36,14 +35,14 @@ internal sealed class Bestsellers(ActorSystem system, IAkkaKvClient kv, ILogger<
         {
             try
             {
-                var done = (await kv.GetAsync<Sales>(Sales.Key, stoppingToken))?.Offset ?? 0;
+                var done = (await kv.GetValueAsync<Sales>(Sales.Key, stoppingToken))?.Offset ?? 0;
                 await journal.EventsByTag(Order.Tag, Offset.Sequence(done))
                     .SelectAsync(1, e => kv.UpdateAsync<Sales>(
                         Sales.Key, sales => (sales ?? Sales.None).Add(((Sequence)e.Offset).Value, (OrderPlaced)e.Event), stoppingToken))
                     .RunWith(Sink.Ignore<Sales>(), system.Materializer())
                     .WaitAsync(stoppingToken);
             }
-            catch (AkkaKvException e)
+            catch (AkkaKvRequestException e)
             {
                 log.LogWarning("The bestseller projection failed and will be retried: {Reason}", e.Message);
                 await Task.Delay(TimeSpan.FromSeconds(1), stoppingToken);

@@ -23,7 +23,7 @@ internal sealed class Logins(IAkkaKvClient kv)
 
     /// <summary>Returns null if the visitor is not signed in.</summary>
     public async Task<string?> UserOfAsync(ISession session, CancellationToken stop) =>
-        session.GetString("login") is { } key ? (await kv.GetAsync<Login>(key, stop))?.User : null;
+        session.GetString("login") is { } key ? (await kv.GetValueAsync<Login>(key, stop))?.User : null;
 
     public async Task SignOutEverywhereAsync(string user, CancellationToken stop)
     {

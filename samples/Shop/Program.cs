@@ -33,8 +33,8 @@ app.UseSession();
 app.MapGet("/", async (HttpContext http, IAkkaKvClient kv, Logins logins, CancellationToken stop) =>
 {
     var user = await logins.UserOfAsync(http.Session, stop);
-    var cart = await kv.GetAsync<Cart>(CartOf(http), stop) ?? Cart.Empty;
-    return Results.Content(Page.Of(user, cart, await kv.GetAsync<Sales>(Sales.Key, stop) ?? Sales.None), "text/html");
+    var cart = await kv.GetValueAsync<Cart>(CartOf(http), stop) ?? Cart.Empty;
+    return Results.Content(Page.Of(user, cart, await kv.GetValueAsync<Sales>(Sales.Key, stop) ?? Sales.None), "text/html");
 });
 app.MapPost("/sign-in", async (HttpContext http, Logins logins, CancellationToken stop) =>
 {
@@ -57,7 +57,7 @@ app.MapPost("/cart/{item}", async (string item, HttpContext http, IAkkaKvClient 
 app.MapPost("/order", async (HttpContext http, IAkkaKvClient kv, IRequiredActor<Order> orders, CancellationToken stop) =>
 {
     var key = CartOf(http);
-    if (await kv.GetAsync<Cart>(key, stop) is not { Items.Count: > 0 } cart) return Results.BadRequest("The cart is empty.");
+    if (await kv.GetValueAsync<Cart>(key, stop) is not { Items.Count: > 0 } cart) return Results.BadRequest("The cart is empty.");
     // The order uses the cart's ID, which makes a repeated submission idempotent.
     var id = key["cart/".Length..];
     await orders.ActorRef.Ask<OrderPlaced>(new PlaceOrder(id, [.. cart.Items]), TimeSpan.FromSeconds(20), stop);

@@ -69,7 +69,7 @@ public sealed class InMemoryAkkaKv : IAkkaKvClient
     }
 
     /// <inheritdoc/>
-    /// <remarks><see cref="FailNext"/> does not affect watches, and there are no batches without events.</remarks>
+    /// <remarks><see cref="FailNext()"/> does not affect watches, and there are no batches without events.</remarks>
     public IAsyncEnumerable<WatchBatch> WatchAsync(WatchKeys request, CancellationToken cancellationToken = default) =>
         MemoryWatch.ReadAsync(_replica, request, Options.TimeProvider, cancellationToken);
 
@@ -79,6 +79,9 @@ public sealed class InMemoryAkkaKv : IAkkaKvClient
     /// merges its writes into this cluster.
     /// </summary>
     public IAkkaKvClient Partition() => new MinorityClient(Options, _replica, _cluster.AddReplica(_replica));
+
+    /// <summary>Makes the next request fail as in an outage, with <see cref="AkkaKvUnavailableException"/>.</summary>
+    public void FailNext() => FailNext(new NotEnoughReplicas(2, 1));
 
     /// <summary>Makes the next request fail. Each call queues one failure.</summary>
     /// <param name="failure">The failure to return.</param>

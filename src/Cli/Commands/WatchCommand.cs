@@ -36,7 +36,9 @@ internal static class WatchCommand
             if (!key.IsBase64(parsed))
                 Wildcards.Warn(request.Key.Span, terminal, "--prefix TEXT watches the keys that begin with TEXT, and --prefix '' all.");
             var printer = new WatchPrinter(terminal, request, client.IsJson(parsed), parsed.GetValue(limit) ?? long.MaxValue);
-            await using var connection = AkkaKvCluster.Connect(await client.ForLanesAsync(parsed, terminal, cancellationToken));
+            var options = await client.ForLanesAsync(parsed, terminal, cancellationToken);
+            options.WatchStartTimeout = options.Timeout;
+            await using var connection = AkkaKvCluster.Connect(options);
             var watch = WatchAsync(connection, request, printer, cancellationToken);
             // Exit as soon as the pipe closes. Otherwise the command would not notice until the next change.
             if (terminal.Pipe is not null && await Task.WhenAny(watch, PipedOutput.WhenClosedAsync()) != watch)

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using AkkaKv.Protocol;
 
 namespace AkkaKv;
 
@@ -9,7 +8,7 @@ public static class AkkaKvBulkExtensions
     extension(IAkkaKvClient client)
     {
         /// <summary>Reads any number of keys. The result contains only the keys that have a value.</summary>
-        /// <exception cref="AkkaKvException">One of the keys could not be read.</exception>
+        /// <exception cref="AkkaKvRequestException">One of the keys could not be read.</exception>
         public Task<IReadOnlyDictionary<string, T>> GetManyAsync<T>(
             IEnumerable<string> keys, CancellationToken cancellationToken = default) =>
             client.GetManyAsync<T>(keys, null, cancellationToken);
@@ -24,7 +23,7 @@ public static class AkkaKvBulkExtensions
         /// Stores any number of values, not atomically, and returns the count. Retries through brief outages and stops at the first value
         /// that cannot be stored; the exception identifies its key.
         /// </summary>
-        /// <exception cref="AkkaKvException">
+        /// <exception cref="AkkaKvRequestException">
         /// A value was not stored. All earlier values were stored, and some later ones may be.
         /// </exception>
         public Task<long> PutManyAsync<T>(IEnumerable<KeyValuePair<string, T>> values, CancellationToken cancellationToken = default) =>
@@ -51,7 +50,7 @@ public static class AkkaKvBulkExtensions
         /// Returns each key with the prefix once, in no particular order. Unless few keys match, this scans the whole cluster. To serve
         /// requests, use <c>ListAsync</c>.
         /// </summary>
-        /// <exception cref="AkkaKvException">The scan failed, or a value is not a valid <typeparamref name="T"/>.</exception>
+        /// <exception cref="AkkaKvRequestException">The scan failed, or a value is not a valid <typeparamref name="T"/>.</exception>
         public IAsyncEnumerable<AkkaKvEntry<T>> ScanAsync<T>(string prefix, CancellationToken cancellationToken = default) =>
             client.ScanAsync<T>(prefix, null, cancellationToken);
 

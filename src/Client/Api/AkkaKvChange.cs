@@ -52,13 +52,13 @@ public sealed class AkkaKvChange<T>
     /// <summary>
     /// The key's state, which has a value only for a put. It is decoded on first use, so an invalid value does not end the watch.
     /// </summary>
-    /// <exception cref="AkkaKvException">The value is not a valid <typeparamref name="T"/>.</exception>
+    /// <exception cref="AkkaKvRequestException">The value is not a valid <typeparamref name="T"/>.</exception>
     public AkkaKvEntry<T> Entry => field ??= _event is KeyChanged changed
         ? new AkkaKvEntry<T>(changed.Key, changed.Row, _serializer)
         : new AkkaKvEntry<T>(KeyBytes, default);
 
     /// <summary>The value of a put; the default for the other kinds.</summary>
-    /// <exception cref="AkkaKvException">The value is not a valid <typeparamref name="T"/>.</exception>
+    /// <exception cref="AkkaKvRequestException">The value is not a valid <typeparamref name="T"/>.</exception>
     public T? Value => Entry.Value;
 
     /// <summary>

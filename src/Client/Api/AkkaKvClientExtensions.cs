@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using AkkaKv.Protocol;
 
@@ -11,15 +12,27 @@ public static class AkkaKvClientExtensions
 {
     extension(IAkkaKvClient client)
     {
-        /// <summary>
-        /// Returns a key's value, or the default if it has none. Siblings are merged as in <see cref="AkkaKvEntry{T}.Value"/>.
-        /// </summary>
-        /// <exception cref="AkkaKvException">The key could not be read.</exception>
+        /// <summary>Returns a key's value, or null if it has none. Siblings are merged as in <see cref="AkkaKvEntry{T}.Value"/>.</summary>
+        /// <exception cref="AkkaKvRequestException">The key could not be read.</exception>
+        public Task<T?> GetValueAsync<T>(string key, CancellationToken cancellationToken = default)
+            where T : class? =>
+            client.GetAsync<T>(key, null, cancellationToken);
+
+        /// <inheritdoc cref="GetValueAsync{T}(IAkkaKvClient, string, CancellationToken)"/>
+        [OverloadResolutionPriority(1)]
+        public Task<T?> GetValueAsync<T>(string key, AkkaKvReadOptions? options, CancellationToken cancellationToken = default)
+            where T : class? =>
+            client.GetAsync<T>(key, options, cancellationToken);
+
+        /// <summary>Superseded by <c>GetValueAsync</c>, because this returns the default, such as 0, for a key without a value.</summary>
+        /// <exception cref="AkkaKvRequestException">The key could not be read.</exception>
+        [EditorBrowsable(EditorBrowsableState.Never)]
         public Task<T?> GetAsync<T>(string key, CancellationToken cancellationToken = default) =>
             client.GetAsync<T>(key, null, cancellationToken);
 
         /// <inheritdoc cref="GetAsync{T}(IAkkaKvClient, string, CancellationToken)"/>
         [OverloadResolutionPriority(1)]
+        [EditorBrowsable(EditorBrowsableState.Never)]
         public async Task<T?> GetAsync<T>(string key, AkkaKvReadOptions? options, CancellationToken cancellationToken = default)
         {
             var get = RequestBuilder.Get(KeyText.ToBytes(key), options, omitsMetadata: true);
@@ -31,7 +44,7 @@ public static class AkkaKvClientExtensions
         /// <summary>
         /// Returns a key's value with its siblings, ETag, context and expiry. Never null; check <see cref="AkkaKvEntry{T}.Exists"/>.
         /// </summary>
-        /// <exception cref="AkkaKvException">The key could not be read.</exception>
+        /// <exception cref="AkkaKvRequestException">The key could not be read.</exception>
         public Task<AkkaKvEntry<T>> GetEntryAsync<T>(string key, CancellationToken cancellationToken = default) =>
             client.GetEntryAsync<T>(key, null, cancellationToken);
 
@@ -49,7 +62,7 @@ public static class AkkaKvClientExtensions
         }
 
         /// <summary>Stores a value, replacing any existing value and its TTL.</summary>
-        /// <exception cref="AkkaKvException">The value was not stored, or the outcome is unknown.</exception>
+        /// <exception cref="AkkaKvRequestException">The value was not stored, or the outcome is unknown.</exception>
         public Task<Written> PutAsync<T>(string key, T value, CancellationToken cancellationToken = default) =>
             client.PutAsync(key, value, null, cancellationToken);
 
@@ -63,17 +76,17 @@ public static class AkkaKvClientExtensions
         }
 
         /// <summary>Stores a value only if the key has none. Returns false if it already has one.</summary>
-        /// <exception cref="AkkaKvException">The value was not stored, or the outcome is unknown.</exception>
-        public Task<bool> TryAddAsync<T>(string key, T value, CancellationToken cancellationToken = default) =>
-            client.TryAddAsync(key, value, null, cancellationToken);
+        /// <exception cref="AkkaKvRequestException">The value was not stored, or the outcome is unknown.</exception>
+        public Task<bool> PutIfAbsentAsync<T>(string key, T value, CancellationToken cancellationToken = default) =>
+            client.PutIfAbsentAsync(key, value, null, cancellationToken);
 
-        /// <inheritdoc cref="TryAddAsync{T}(IAkkaKvClient, string, T, CancellationToken)"/>
+        /// <inheritdoc cref="PutIfAbsentAsync{T}(IAkkaKvClient, string, T, CancellationToken)"/>
         [OverloadResolutionPriority(1)]
-        public async Task<bool> TryAddAsync<T>(
+        public async Task<bool> PutIfAbsentAsync<T>(
             string key, T value, AkkaKvWriteOptions? options, CancellationToken cancellationToken = default)
         {
             if (options?.IfMatch is not null)
-                throw new ArgumentException("TryAddAsync sets its own condition. Omit IfMatch, or use PutAsync.", nameof(options));
+                throw new ArgumentException("This method sets its own condition. Omit IfMatch, or use PutAsync.", nameof(options));
             var put = RequestBuilder.Put(client, KeyText.ToBytes(key), value, options) with
             {
                 Condition = new WriteCondition(WriteConditionKind.DoesNotExist),
@@ -88,8 +101,19 @@ public static class AkkaKvClientExtensions
             };
         }
 
+        /// <summary>Superseded by <see cref="PutIfAbsentAsync{T}(IAkkaKvClient, string, T, CancellationToken)"/>.</summary>
+        [EditorBrowsable(EditorBrowsableState.Never)]
+        public Task<bool> TryAddAsync<T>(string key, T value, CancellationToken cancellationToken = default) =>
+            client.PutIfAbsentAsync(key, value, null, cancellationToken);
+
+        /// <inheritdoc cref="TryAddAsync{T}(IAkkaKvClient, string, T, CancellationToken)"/>
+        [OverloadResolutionPriority(1)]
+        [EditorBrowsable(EditorBrowsableState.Never)]
+        public Task<bool> TryAddAsync<T>(string key, T value, AkkaKvWriteOptions? options, CancellationToken cancellationToken = default) =>
+            client.PutIfAbsentAsync(key, value, options, cancellationToken);
+
         /// <summary>Deletes a key's value, if it has one.</summary>
-        /// <exception cref="AkkaKvException">The value was not removed, or the outcome is unknown.</exception>
+        /// <exception cref="AkkaKvRequestException">The value was not removed, or the outcome is unknown.</exception>
         public Task<Deleted> DeleteAsync(string key, CancellationToken cancellationToken = default) =>
             client.DeleteAsync(key, null, cancellationToken);
 
@@ -98,5 +122,23 @@ public static class AkkaKvClientExtensions
         public async Task<Deleted> DeleteAsync(string key, AkkaKvWriteOptions? options, CancellationToken cancellationToken = default) =>
             (Deleted)await RequestBuilder.SendAsync(client, RequestBuilder.Delete(KeyText.ToBytes(key), options), cancellationToken)
                 .ConfigureAwait(false);
+
+        /// <summary>Sends a write or transaction that has timed out again, so that it takes effect exactly once.</summary>
+        /// <remarks>Retry a transaction within <see cref="Transact.RetryWindow"/>.</remarks>
+        /// <param name="timeout">The exception of the earlier call.</param>
+        /// <param name="cancellationToken">Stops the wait, not the request.</param>
+        /// <returns>The cluster's response.</returns>
+        /// <exception cref="AkkaKvTimeoutException">The outcome is still unknown.</exception>
+        /// <exception cref="ArgumentException">The exception has no <see cref="AkkaKvTimeoutException.Retry"/>.</exception>
+        public async Task<ClientReply> RetryAsync(AkkaKvTimeoutException timeout, CancellationToken cancellationToken = default)
+        {
+            ArgumentNullException.ThrowIfNull(timeout);
+            if (timeout.Retry is Transact transaction)
+                return await client.TransactAsync(transaction, cancellationToken).ConfigureAwait(false);
+            if (timeout.Retry is not WriteRequest write)
+                throw new ArgumentException("The call that timed out was not writing. Repeat that call instead.", nameof(timeout));
+            var reply = WriteRetries.Report(await client.SendAsync(write, cancellationToken).ConfigureAwait(false), isUncertain: true);
+            return reply is RequestFailure failure ? throw RequestBuilder.ExceptionOf(failure, write) : reply;
+        }
     }
 }

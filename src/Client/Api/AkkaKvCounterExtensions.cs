@@ -11,7 +11,7 @@ public static class AkkaKvCounterExtensions
         /// <param name="key">The key. It must be strong: <c>akkakv cluster rule PREFIX strong</c>.</param>
         /// <param name="by">The amount to add; may be negative.</param>
         /// <param name="cancellationToken">Stops the wait, not the request.</param>
-        /// <exception cref="AkkaKvException">
+        /// <exception cref="AkkaKvRequestException">
         /// Nothing was added: the key is not strong, its value is not a 64-bit integer, or the sum would overflow. After an
         /// <see cref="AkkaKvTimeoutException"/> the outcome is unknown.
         /// </exception>
@@ -23,7 +23,7 @@ public static class AkkaKvCounterExtensions
         /// <param name="by">The amount to add; may be negative.</param>
         /// <param name="timeToLive">How long a new counter lives. An existing counter keeps its expiry.</param>
         /// <param name="cancellationToken">Stops the wait, not the request.</param>
-        /// <exception cref="AkkaKvException">
+        /// <exception cref="AkkaKvRequestException">
         /// As for the other overload, or a node's release does not support counters with a TTL.
         /// </exception>
         public async Task<long> AddAsync(string key, long by, TimeSpan timeToLive, CancellationToken cancellationToken = default) =>

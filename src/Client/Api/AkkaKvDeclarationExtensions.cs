@@ -18,7 +18,7 @@ public static partial class AkkaKvDeclarationExtensions
     /// <param name="options">Null for the defaults.</param>
     /// <param name="cancellationToken">Stops the wait.</param>
     /// <exception cref="AkkaKvDeclarationException">Something is missing, is different, or is not ready in time.</exception>
-    /// <exception cref="AkkaKvException">The cluster is unreachable, or has rejected the login.</exception>
+    /// <exception cref="AkkaKvRequestException">The cluster is unreachable, or has rejected the login.</exception>
     public static async Task DeclareAsync(
         this IAkkaKvClient client, AkkaKvDeclarations declarations, AkkaKvDeclarationOptions? options = null,
         CancellationToken cancellationToken = default)

@@ -39,11 +39,15 @@ public sealed class AkkaKvEntry<T>
     /// The value, or the default if there is none. Siblings are merged if the type implements <see cref="IMergeable{T}"/>; otherwise the
     /// last write wins.
     /// </summary>
-    /// <exception cref="AkkaKvException">The entry is from a watch or a listing, and is not a valid <typeparamref name="T"/>.</exception>
+    /// <exception cref="AkkaKvRequestException">
+    /// The entry is from a watch or a listing, and is not a valid <typeparamref name="T"/>.
+    /// </exception>
     public T? Value => _values.Value.Merged;
 
     /// <summary>The concurrent values, oldest first. Usually there is only one.</summary>
-    /// <exception cref="AkkaKvException">The entry is from a watch or a listing, and is not a valid <typeparamref name="T"/>.</exception>
+    /// <exception cref="AkkaKvRequestException">
+    /// The entry is from a watch or a listing, and is not a valid <typeparamref name="T"/>.
+    /// </exception>
     public IReadOnlyList<T> Siblings => _values.Value.Siblings;
 
     /// <summary>Changes with every write; empty if the key has no value. Pass it as <see cref="AkkaKvWriteOptions.IfMatch"/>.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using AkkaKv.Protocol;
 
 namespace AkkaKv;
@@ -44,12 +45,16 @@ public sealed class AkkaKvTimeoutException(RequestFailure failure, string? key =
     : AkkaKvException(failure, key)
 {
     /// <summary>
-    /// The write to retry with <see cref="IAkkaKvClient.SendAsync"/>; null for a read. Retrying it is idempotent.
+    /// The write or transaction, marked so that it takes effect only once; null if nothing was being written. To send it, call
+    /// <see cref="AkkaKvClientExtensions.RetryAsync"/>. Actors get the same request as <see cref="RequestTimeout.Retry"/>.
     /// </summary>
+    public IClientRequest? Retry => (IClientRequest?)Repetition ?? Transaction;
+
+    /// <summary>Superseded by <see cref="Retry"/>, which this is if it writes one key; otherwise null.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public WriteRequest? Repetition { get; } = repetition;
 
-    /// <summary>
-    /// The transaction whose outcome is unknown; otherwise null. If sent within <see cref="Transact.RetryWindow"/>, it takes effect once.
-    /// </summary>
+    /// <summary>Superseded by <see cref="Retry"/>, which this is if it is a transaction; otherwise null.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Transact? Transaction { get; init; }
 }

@@ -37,7 +37,7 @@ public sealed class AkkaKvFeedProcessor<T>
     /// <summary>
     /// Processes changes until it is canceled, and then stores its checkpoints and releases its ranges. Outages are logged and retried.
     /// </summary>
-    /// <exception cref="AkkaKvException">The cluster rejected a request, for example for lack of rights.</exception>
+    /// <exception cref="AkkaKvRequestException">The cluster rejected a request, for example for lack of rights.</exception>
     /// <exception cref="InvalidOperationException">The consumer exists with another prefix or number of ranges.</exception>
     public Task RunAsync(CancellationToken cancellationToken) =>
         new FeedWorker(_consumer, (part, lease, stop) => new RangeProcessor<T>(_consumer, part, lease, _handler).RunAsync(stop))

@@ -11,7 +11,7 @@ public static class AkkaKvLeaseExtensions
         /// <param name="key">The key. It must be strong (<c>akkakv cluster rule PREFIX strong</c>), and hold nothing else.</param>
         /// <param name="duration">How long the lease lasts without a renewal, from 100 ms to 1 day.</param>
         /// <param name="cancellationToken">Cancels the wait.</param>
-        /// <exception cref="AkkaKvException">The cluster cannot grant the lease.</exception>
+        /// <exception cref="AkkaKvRequestException">The cluster cannot grant the lease.</exception>
         public Task<AkkaKvLease> AcquireAsync(string key, TimeSpan duration, CancellationToken cancellationToken = default) =>
             client.AcquireAsync(key, duration, TimeSpan.MaxValue, cancellationToken);
 
@@ -20,7 +20,7 @@ public static class AkkaKvLeaseExtensions
         /// <param name="duration">How long the lease lasts without a renewal, from 100 ms to 1 day.</param>
         /// <param name="wait">How long to wait for the lease.</param>
         /// <param name="cancellationToken">Cancels the wait.</param>
-        /// <exception cref="AkkaKvException">The lease is still held (<see cref="LeaseHeld"/>), or cannot be granted.</exception>
+        /// <exception cref="AkkaKvRequestException">The lease is still held (<see cref="LeaseHeld"/>), or cannot be granted.</exception>
         public async Task<AkkaKvLease> AcquireAsync(
             string key, TimeSpan duration, TimeSpan wait, CancellationToken cancellationToken = default)
         {
@@ -34,7 +34,7 @@ public static class AkkaKvLeaseExtensions
         /// <param name="wait">How long to wait for the lease; no wait by default.</param>
         /// <param name="cancellationToken">Cancels the wait.</param>
         /// <returns>Null if another caller holds the lease, or is ahead in the queue.</returns>
-        /// <exception cref="AkkaKvException">The cluster cannot grant the lease.</exception>
+        /// <exception cref="AkkaKvRequestException">The cluster cannot grant the lease.</exception>
         public async Task<AkkaKvLease?> TryAcquireAsync(
             string key, TimeSpan duration, TimeSpan wait = default, CancellationToken cancellationToken = default) =>
             (await LeaseRequest.AcquireAsync(client, key, duration, wait, cancellationToken).ConfigureAwait(false)).Lease;

@@ -8,14 +8,14 @@ namespace AkkaKv;
 /// <remarks>
 /// The cost depends on the number of keys returned. A listing is not a snapshot: a key that exists throughout appears exactly once, and a
 /// key that is written or deleted meanwhile may or may not appear. Until enough nodes are upgraded and have built their key indexes, these
-/// methods throw an <see cref="AkkaKvException"/> whose failure is <see cref="IndexNotReady"/>.
+/// methods throw an <see cref="AkkaKvRequestException"/> whose failure is <see cref="IndexNotReady"/>.
 /// </remarks>
 public static class AkkaKvListExtensions
 {
     extension(IAkkaKvClient client)
     {
         /// <summary>Returns the keys with a prefix and their values, in key order. An empty prefix matches all keys.</summary>
-        /// <exception cref="AkkaKvException">The listing failed, or a value is not a valid <typeparamref name="T"/>.</exception>
+        /// <exception cref="AkkaKvRequestException">The listing failed, or a value is not a valid <typeparamref name="T"/>.</exception>
         public IAsyncEnumerable<AkkaKvEntry<T>> ListAsync<T>(string prefix, CancellationToken cancellationToken = default) =>
             client.ListAsync<T>(prefix, null, cancellationToken);
 
@@ -29,7 +29,7 @@ public static class AkkaKvListExtensions
                 cancellationToken);
 
         /// <summary>Returns the keys with a prefix, in key order, without their values. An empty prefix matches all keys.</summary>
-        /// <exception cref="AkkaKvException">The listing failed.</exception>
+        /// <exception cref="AkkaKvRequestException">The listing failed.</exception>
         /// <exception cref="InvalidOperationException">A key is not valid UTF-8.</exception>
         public IAsyncEnumerable<string> ListKeysAsync(string prefix, CancellationToken cancellationToken = default) =>
             client.ListKeysAsync(prefix, null, cancellationToken);

@@ -18,6 +18,7 @@ public sealed class AkkaKvListOptions
     public int? Limit { get; init; }
 
     /// <summary>R: the number of owners of each key that must respond. Defaults to the cluster's read quorum.</summary>
+    /// <value>A level from <see cref="AkkaKvConsistency"/>.</value>
     public Consistency Consistency { get; init; }
 
     /// <summary>How long each page may take with its retries, at most 60 s; null for <see cref="AkkaKvOptions.Timeout"/>.</summary>

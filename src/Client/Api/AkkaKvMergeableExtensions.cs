@@ -13,7 +13,7 @@ public static class AkkaKvMergeableExtensions
     extension(IAkkaKvClient client)
     {
         /// <summary>Adds an amount, which may be negative, to a counter. Concurrent additions all count.</summary>
-        /// <exception cref="AkkaKvException">Nothing was added, or the outcome is unknown.</exception>
+        /// <exception cref="AkkaKvRequestException">Nothing was added, or the outcome is unknown.</exception>
         public Task IncrementAsync(string key, long by = 1, CancellationToken cancellationToken = default) =>
             client.IncrementAsync(key, by, null, cancellationToken);
 
@@ -23,7 +23,7 @@ public static class AkkaKvMergeableExtensions
             await ApplyAsync(client, new UpdateCounter(KeyText.ToBytes(key), by), options, cancellationToken).ConfigureAwait(false);
 
         /// <summary>Returns the value of a counter; 0 if the key has no value.</summary>
-        /// <exception cref="AkkaKvException">The key could not be read, or is not a mergeable counter.</exception>
+        /// <exception cref="AkkaKvRequestException">The key could not be read, or is not a mergeable counter.</exception>
         public Task<long> GetCounterAsync(string key, CancellationToken cancellationToken = default) =>
             client.GetCounterAsync(key, null, cancellationToken);
 
@@ -33,7 +33,7 @@ public static class AkkaKvMergeableExtensions
             MergeableValues.Counter(key, await ReadAsync(client, key, options, cancellationToken).ConfigureAwait(false));
 
         /// <summary>Adds a member to a set. The addition beats a removal that has not seen it.</summary>
-        /// <exception cref="AkkaKvException">The set was not changed, or the outcome is unknown.</exception>
+        /// <exception cref="AkkaKvRequestException">The set was not changed, or the outcome is unknown.</exception>
         public Task AddToSetAsync(string key, string member, CancellationToken cancellationToken = default) =>
             client.AddToSetAsync(key, member, null, cancellationToken);
 
@@ -43,7 +43,7 @@ public static class AkkaKvMergeableExtensions
             client.UpdateSetAsync(key, add: [member], remove: [], options, cancellationToken);
 
         /// <summary>Removes a member from a set, if it has that member.</summary>
-        /// <exception cref="AkkaKvException">The set was not changed, or the outcome is unknown.</exception>
+        /// <exception cref="AkkaKvRequestException">The set was not changed, or the outcome is unknown.</exception>
         public Task RemoveFromSetAsync(string key, string member, CancellationToken cancellationToken = default) =>
             client.RemoveFromSetAsync(key, member, null, cancellationToken);
 
@@ -54,7 +54,7 @@ public static class AkkaKvMergeableExtensions
             client.UpdateSetAsync(key, add: [], remove: [member], options, cancellationToken);
 
         /// <summary>Removes some members of a set and then adds others, in one request.</summary>
-        /// <exception cref="AkkaKvException">The set was not changed, or the outcome is unknown.</exception>
+        /// <exception cref="AkkaKvRequestException">The set was not changed, or the outcome is unknown.</exception>
         public async Task UpdateSetAsync(
             string key, IEnumerable<string> add, IEnumerable<string> remove, AkkaKvWriteOptions? options = null,
             CancellationToken cancellationToken = default)
@@ -66,7 +66,7 @@ public static class AkkaKvMergeableExtensions
         }
 
         /// <summary>Returns the members of a set, in ordinal order; none if the key has no value.</summary>
-        /// <exception cref="AkkaKvException">The key could not be read, or is not a mergeable set.</exception>
+        /// <exception cref="AkkaKvRequestException">The key could not be read, or is not a mergeable set.</exception>
         public Task<IReadOnlySet<string>> GetSetAsync(string key, CancellationToken cancellationToken = default) =>
             client.GetSetAsync(key, null, cancellationToken);
 
@@ -77,7 +77,7 @@ public static class AkkaKvMergeableExtensions
             MergeableValues.Set(key, await ReadAsync(client, key, options, cancellationToken).ConfigureAwait(false));
 
         /// <summary>Sets a field of a map to a value, which is stored as JSON. Of concurrent values, the later one wins.</summary>
-        /// <exception cref="AkkaKvException">The map was not changed, or the outcome is unknown.</exception>
+        /// <exception cref="AkkaKvRequestException">The map was not changed, or the outcome is unknown.</exception>
         public Task SetFieldAsync<T>(string key, string name, T value, CancellationToken cancellationToken = default) =>
             client.SetFieldAsync(key, name, value, null, cancellationToken);
 
@@ -88,7 +88,7 @@ public static class AkkaKvMergeableExtensions
             client.UpdateMapAsync<T>(key, put: [new(name, value)], remove: [], options, cancellationToken);
 
         /// <summary>Removes a field from a map, if it has that field.</summary>
-        /// <exception cref="AkkaKvException">The map was not changed, or the outcome is unknown.</exception>
+        /// <exception cref="AkkaKvRequestException">The map was not changed, or the outcome is unknown.</exception>
         public Task RemoveFieldAsync(string key, string name, CancellationToken cancellationToken = default) =>
             client.RemoveFieldAsync(key, name, null, cancellationToken);
 
@@ -98,7 +98,7 @@ public static class AkkaKvMergeableExtensions
             client.UpdateMapAsync<object>(key, put: [], remove: [name], options, cancellationToken);
 
         /// <summary>Removes some fields of a map and then sets others, in one request.</summary>
-        /// <exception cref="AkkaKvException">The map was not changed, or the outcome is unknown.</exception>
+        /// <exception cref="AkkaKvRequestException">The map was not changed, or the outcome is unknown.</exception>
         public async Task UpdateMapAsync<T>(
             string key, IEnumerable<KeyValuePair<string, T>> put, IEnumerable<string> remove, AkkaKvWriteOptions? options = null,
             CancellationToken cancellationToken = default)
@@ -111,7 +111,7 @@ public static class AkkaKvMergeableExtensions
         }
 
         /// <summary>Returns the fields of a map, in ordinal order; none if the key has no value.</summary>
-        /// <exception cref="AkkaKvException">
+        /// <exception cref="AkkaKvRequestException">
         /// The key could not be read, is not a mergeable map, or has a field that is not a valid <typeparamref name="T"/>.
         /// </exception>
         public Task<IReadOnlyDictionary<string, T>> GetMapAsync<T>(string key, CancellationToken cancellationToken = default) =>

@@ -13,11 +13,15 @@ public sealed class AkkaKvOptions
     /// HTTP addresses of nodes, proxies or load balancers, such as <c>http://10.0.0.1:8080</c> or <c>https://user:password@host/prefix</c>.
     /// One reachable address is enough. Credentials in a URL are for a proxy; set <see cref="User"/> to log in to the cluster.
     /// </summary>
+    /// <remarks>
+    /// An item can be a connection string: addresses separated by commas, and then <see cref="User"/>, <see cref="Password"/>,
+    /// <see cref="CaFile"/> and <see cref="ClusterId"/>, as in <c>https://n1:8080,https://n2:8080;User=shop;Password=secret</c>.
+    /// </remarks>
     public IList<string> Endpoints { get; set => Set(out field, value); } = new List<string>();
 
     /// <summary>
-    /// The only cluster that the client may use, as <c>akkakv status</c> shows it. An endpoint can also end in <c>;ClusterId=ID</c>. If it
-    /// is null, the client keeps the cluster that it finds first, unless all endpoints come to belong to one other cluster.
+    /// The only cluster that the client may use, as <c>akkakv status</c> shows it. If it is null, the client keeps the cluster that it
+    /// finds first, unless all endpoints come to belong to one other cluster.
     /// </summary>
     public Guid? ClusterId { get; set => Set(out field, value); }
 
@@ -29,6 +33,9 @@ public sealed class AkkaKvOptions
 
     /// <summary>The default request timeout, including retries.</summary>
     public TimeSpan Timeout { get; set => Set(out field, value); } = TimeSpan.FromSeconds(5);
+
+    /// <summary>How long a watch may take to start. By default, it waits out an outage of any length.</summary>
+    public TimeSpan? WatchStartTimeout { get; set => Set(out field, value); }
 
     /// <summary>The maximum number of requests in flight, at least 1. Further requests are queued until they time out.</summary>
     public int RequestsInFlight { get; set => Set(out field, value); } = 10_000;
@@ -53,6 +60,12 @@ public sealed class AkkaKvOptions
     /// <summary>True to fail requests while the client's data center is unavailable, instead of sending them to another.</summary>
     public bool DisableDataCenterFailover { get; set => Set(out field, value); }
 
+    /// <summary>
+    /// A PEM file with the CA certificates to trust instead of the system's. It is read when the client is created, and requires HTTPS
+    /// endpoints.
+    /// </summary>
+    public string? CaFile { get; set => Set(out field, value); }
+
     /// <summary>The TLS options; null for system certificate validation and no client certificate.</summary>
     public SslClientAuthenticationOptions? Tls { get; set => Set(out field, value); }
 
@@ -74,6 +87,9 @@ public sealed class AkkaKvOptions
         if (clusterIds.Count > 1)
             throw new ArgumentException($"The options name different clusters: {string.Join(" and ", clusterIds)}. Set ClusterId once.");
         copy.ClusterId = clusterIds.FirstOrDefault();
+        copy.User = OneValue(nameof(User), User, parsed.Select(text => text.User));
+        copy.Password = OneValue(nameof(Password), Password, parsed.Select(text => text.Password));
+        copy.CaFile = OneValue(nameof(CaFile), CaFile, parsed.Select(text => text.CaFile));
         copy.Endpoints = parsed.Select(text => text.Endpoints).ToArray().AsReadOnly();
         copy._isConnected = true;
         return copy;
@@ -84,10 +100,20 @@ public sealed class AkkaKvOptions
     {
         if (Timeout <= TimeSpan.Zero || Timeout.TotalMilliseconds > int.MaxValue)
             throw OutOfRange(nameof(Timeout), Timeout, "longer than 0 and shorter than 24 days");
+        if (WatchStartTimeout is { } limit && (limit <= TimeSpan.Zero || limit.TotalMilliseconds > int.MaxValue))
+            throw OutOfRange(nameof(WatchStartTimeout), limit, "longer than 0 and shorter than 24 days");
         if (RequestsInFlight < 1) throw OutOfRange(nameof(RequestsInFlight), RequestsInFlight, "at least 1");
         if (RequestsWaiting < 0) throw OutOfRange(nameof(RequestsWaiting), RequestsWaiting, "at least 0");
         _ = ClientCredentials.Of(User, Password);
     }
+
+    private static string? OneValue(string name, string? own, IEnumerable<string?> parsed) =>
+        parsed.Append(own).Where(value => !string.IsNullOrEmpty(value)).Distinct().ToList() switch
+        {
+            [] => own,
+            [var only] => only,
+            _ => throw new ArgumentException($"{name} has different values in the connection string and the options. Set it once."),
+        };
 
     private static ArgumentException OutOfRange(string name, object value, string range) =>
         new(FormattableString.Invariant($"{nameof(AkkaKvOptions)}.{name} is {value}; it must be {range}."));

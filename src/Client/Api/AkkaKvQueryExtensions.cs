@@ -9,7 +9,7 @@ namespace AkkaKv;
 /// of the same type. A converter on the property itself does not apply: pass the string or number that it writes, or an
 /// <see cref="IndexValue"/>.</para>
 /// <para>A key matches if any sibling or array element does, and appears once for each distinct matching value. A query is not a snapshot.
-/// The enumeration throws an <see cref="AkkaKvException"/> if it fails; while the index is being built, the failure is
+/// The enumeration throws an <see cref="AkkaKvRequestException"/> if it fails; while the index is being built, the failure is
 /// <see cref="IndexNotReady"/>.</para>
 /// </remarks>
 public static class AkkaKvQueryExtensions

@@ -18,6 +18,7 @@ public sealed class AkkaKvQueryOptions
     public bool AllowIncomplete { get; init; }
 
     /// <summary>R: the number of owners of each key that must respond. Defaults to the read quorum (strong keys: a majority).</summary>
+    /// <value>A level from <see cref="AkkaKvConsistency"/>.</value>
     public Consistency Consistency { get; init; }
 
     /// <summary>How long each page may take with its retries, at most 60 s; null for <see cref="AkkaKvOptions.Timeout"/>.</summary>

@@ -6,6 +6,7 @@ namespace AkkaKv;
 public sealed class AkkaKvReadOptions
 {
     /// <summary>R: the number of replicas that must respond. Defaults to the cluster's read quorum.</summary>
+    /// <value>A level from <see cref="AkkaKvConsistency"/>.</value>
     public Consistency Consistency { get; init; }
 
     /// <summary>True to require a strict quorum: only the key's owners count, not fallback nodes.</summary>

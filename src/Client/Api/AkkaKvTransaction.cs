@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using AkkaKv.Protocol;
 
 namespace AkkaKv;
@@ -14,7 +15,13 @@ public sealed class AkkaKvTransaction
         _buffer = buffer;
     }
 
-    /// <summary>Returns a key's value, or the default if it has none. The transaction commits only if the key is unchanged.</summary>
+    /// <summary>Returns a key's value, or null if it has none. The transaction commits only if the key is unchanged.</summary>
+    public Task<T?> GetValueAsync<T>(string key)
+        where T : class? =>
+        GetAsync<T>(key);
+
+    /// <summary>Superseded by <see cref="GetValueAsync"/>, because this returns the default, such as 0, for a missing key.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public async Task<T?> GetAsync<T>(string key) => Decode<T>(await _buffer.GetAsync(KeyText.ToBytes(key)).ConfigureAwait(false));
 
     /// <summary>Returns when a key's value expires; null if it never does, or if there is none. This also reads the key.</summary>
@@ -67,6 +74,10 @@ public sealed class AkkaKvTransaction
         ArgumentNullException.ThrowIfNull(lease);
         _buffer.Require(TransactionCondition.HoldsLock(lease.Key, lease.FencingToken));
     }
+
+    internal async Task<T?> GetNullableAsync<T>(string key)
+        where T : struct =>
+        await _buffer.GetAsync(KeyText.ToBytes(key)).ConfigureAwait(false) is { } value ? Decode<T>(value) : null;
 
     private T? Decode<T>(Put? value) =>
         value is null ? default : ValueCodec.Decode<T>(_options.Serializer, value.Key, value.Value.ToArray(), value.ContentType);

@@ -10,7 +10,9 @@ public static class AkkaKvTransactionExtensions
         /// <summary>Runs a callback, commits its writes atomically, and returns its result.</summary>
         /// <param name="body">Runs again if a key that it has read changes, so it must have no other side effects.</param>
         /// <param name="cancellationToken">Stops the wait: a canceled transaction may still commit.</param>
-        /// <exception cref="AkkaKvException">Nothing was changed, unless this is an <see cref="AkkaKvTimeoutException"/>.</exception>
+        /// <exception cref="AkkaKvRequestException">
+        /// Nothing was changed, unless this is an <see cref="AkkaKvTimeoutException"/>.
+        /// </exception>
         public Task<T> TransactAsync<T>(Func<AkkaKvTransaction, Task<T>> body, CancellationToken cancellationToken = default)
         {
             ArgumentNullException.ThrowIfNull(body);
@@ -29,7 +31,9 @@ public static class AkkaKvTransactionExtensions
         }
 
         /// <summary>Sends conditions and operations. A failed condition throws <see cref="AkkaKvPreconditionException"/>.</summary>
-        /// <exception cref="AkkaKvException">Nothing was changed, unless this is an <see cref="AkkaKvTimeoutException"/>.</exception>
+        /// <exception cref="AkkaKvRequestException">
+        /// Nothing was changed, unless this is an <see cref="AkkaKvTimeoutException"/>.
+        /// </exception>
         public async Task<Transacted> TransactAsync(Transact request, CancellationToken cancellationToken = default)
         {
             ArgumentNullException.ThrowIfNull(request);

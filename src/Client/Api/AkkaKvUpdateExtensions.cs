@@ -6,7 +6,8 @@ namespace AkkaKv;
 /// <summary>Read-modify-write operations.</summary>
 /// <remarks>
 /// <para>Strong keys need no merge function. If an ordinary key has concurrent values (siblings), an update merges them with the given
-/// function or with <see cref="IMergeable{T}"/>. With neither, it throws <see cref="AkkaKvException"/> and leaves them in place.</para>
+/// function or with <see cref="IMergeable{T}"/>. With neither, it throws <see cref="AkkaKvRequestException"/> and leaves them in
+/// place.</para>
 /// <para>An update that can merge siblings also works while most of an ordinary key's replicas are down. It may then miss the writes of
 /// other clients, which remain as siblings. Set <see cref="AkkaKvWriteOptions.IsStrict"/> to make it fail instead.</para>
 /// </remarks>
@@ -22,7 +23,7 @@ public static class AkkaKvUpdateExtensions
         /// </param>
         /// <param name="cancellationToken">Stops the wait, not a write.</param>
         /// <returns>The value after this update.</returns>
-        /// <exception cref="AkkaKvException">The value was not changed, or the outcome is unknown.</exception>
+        /// <exception cref="AkkaKvRequestException">The value was not changed, or the outcome is unknown.</exception>
         public Task<T> UpdateAsync<T>(string key, Func<T?, T> change, CancellationToken cancellationToken = default) =>
             client.UpdateAsync(key, change, options: null, cancellationToken);
 
@@ -40,7 +41,7 @@ public static class AkkaKvUpdateExtensions
         /// <param name="merge">Merges two concurrent values, older first. Use <c>(_, newer) => newer</c> for last-write-wins.</param>
         /// <param name="cancellationToken">Stops the wait, not a write.</param>
         /// <returns>The value after this update.</returns>
-        /// <exception cref="AkkaKvException">The value was not changed, or the outcome is unknown.</exception>
+        /// <exception cref="AkkaKvRequestException">The value was not changed, or the outcome is unknown.</exception>
         public Task<T> UpdateAsync<T>(string key, Func<T?, T> change, Func<T, T, T> merge, CancellationToken cancellationToken = default) =>
             client.UpdateAsync(key, change, merge, null, cancellationToken);
 
@@ -61,13 +62,13 @@ public static class AkkaKvUpdateExtensions
         /// <param name="decide">Chooses an action from the current value, or from the default if there is none. May run repeatedly.</param>
         /// <param name="cancellationToken">Stops the wait, not a write.</param>
         /// <returns>The action, and the value after this update.</returns>
-        /// <exception cref="AkkaKvException">The value was not changed, or the outcome is unknown.</exception>
+        /// <exception cref="AkkaKvRequestException">The value was not changed, or the outcome is unknown.</exception>
         public Task<AkkaKvUpdateResult<T>> UpdateAsync<T>(
             string key, Func<T?, AkkaKvUpdate<T>, AkkaKvUpdateResult<T>> decide, CancellationToken cancellationToken = default) =>
             client.UpdateAsync(key, decide, options: null, cancellationToken);
 
         /// <summary>Reads a key, then stores a value, deletes the key or aborts. The options' TTL applies only to a stored value.</summary>
-        /// <exception cref="AkkaKvException">The value was not changed, or the outcome is unknown.</exception>
+        /// <exception cref="AkkaKvRequestException">The value was not changed, or the outcome is unknown.</exception>
         [OverloadResolutionPriority(1)]
         public Task<AkkaKvUpdateResult<T>> UpdateAsync<T>(
             string key, Func<T?, AkkaKvUpdate<T>, AkkaKvUpdateResult<T>> decide, AkkaKvWriteOptions? options,
@@ -75,7 +76,7 @@ public static class AkkaKvUpdateExtensions
             UpdateQueue.Of(client).UpdateAsync(key, decide, merge: null, options, cancellationToken);
 
         /// <summary>Reads a key and merges its siblings, older first, then stores a value, deletes the key or aborts.</summary>
-        /// <exception cref="AkkaKvException">The value was not changed, or the outcome is unknown.</exception>
+        /// <exception cref="AkkaKvRequestException">The value was not changed, or the outcome is unknown.</exception>
         public Task<AkkaKvUpdateResult<T>> UpdateAsync<T>(
             string key, Func<T?, AkkaKvUpdate<T>, AkkaKvUpdateResult<T>> decide, Func<T, T, T> merge, AkkaKvWriteOptions? options = null,
             CancellationToken cancellationToken = default)

@@ -7,7 +7,7 @@ namespace AkkaKv;
 /// <remarks>
 /// A watch delivers the current state of each changed key, at least once. Rapid changes may be coalesced, but the final state always
 /// arrives. The watch starts when the enumeration does, and ends when it is disposed or canceled. If its node fails, the client resumes it
-/// at another node.
+/// at another node. During an outage, it waits, even before it has started (<see cref="AkkaKvOptions.WatchStartTimeout"/>).
 /// </remarks>
 public static class AkkaKvWatchExtensions
 {
@@ -17,12 +17,12 @@ public static class AkkaKvWatchExtensions
         /// Returns the current state of a key, and then each new state. <see cref="AkkaKvEntry{T}.Exists"/> is false while the key has no
         /// value. A value is decoded on first use, so an invalid one does not end the watch.
         /// </summary>
-        /// <exception cref="AkkaKvException">The watch failed.</exception>
+        /// <exception cref="AkkaKvRequestException">The watch failed.</exception>
         public IAsyncEnumerable<AkkaKvEntry<T>> WatchAsync<T>(string key, CancellationToken cancellationToken = default) =>
             ReadEntriesAsync<T>(client, new WatchKeys(KeyText.ToBytes(key)) { IncludesExisting = true }, cancellationToken);
 
         /// <summary>Returns the changes to the keys with a prefix. An empty prefix matches all keys.</summary>
-        /// <exception cref="AkkaKvException">The watch failed.</exception>
+        /// <exception cref="AkkaKvRequestException">The watch failed.</exception>
         public IAsyncEnumerable<AkkaKvChange<T>> WatchPrefixAsync<T>(string prefix, CancellationToken cancellationToken = default) =>
             client.WatchPrefixAsync<T>(prefix, null, cancellationToken);
 

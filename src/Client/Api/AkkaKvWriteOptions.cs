@@ -20,6 +20,7 @@ public sealed class AkkaKvWriteOptions
     public ReadOnlyMemory<byte> Context { get; init; }
 
     /// <summary>W: the number of replicas that must sync the write to disk. Defaults to the cluster's write quorum.</summary>
+    /// <value>A level from <see cref="AkkaKvConsistency"/>.</value>
     public Consistency Consistency { get; init; }
 
     /// <summary>True to require a strict quorum: only the key's owners count, not fallback nodes.</summary>

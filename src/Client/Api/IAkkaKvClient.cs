@@ -25,11 +25,11 @@ public interface IAkkaKvClient : IAsyncDisposable
     /// Watches a key or prefix, without decoding the values; see <see cref="AkkaKvWatchExtensions"/> for typed values. The watch starts
     /// when the enumeration does, and ends when it is disposed or canceled. A client that wraps another one must forward this method.
     /// </summary>
-    /// <remarks>Once established, the watch outlasts any outage: the client resumes it at whichever node it can reach.</remarks>
+    /// <remarks>The watch outlasts any outage: the client starts or resumes it at whichever node it can reach.</remarks>
     /// <param name="request">The key or prefix, and where to start.</param>
     /// <param name="cancellationToken">Ends the watch.</param>
-    /// <exception cref="AkkaKvException">
-    /// The watch was rejected, was not established within <see cref="AkkaKvOptions.Timeout"/>, or cannot be resumed.
+    /// <exception cref="AkkaKvRequestException">
+    /// The watch was rejected, did not start within <see cref="AkkaKvOptions.WatchStartTimeout"/>, or cannot be resumed.
     /// </exception>
     IAsyncEnumerable<WatchBatch> WatchAsync(WatchKeys request, CancellationToken cancellationToken = default) =>
         throw new AkkaKvException(new BadRequest($"{GetType().Name} does not implement {nameof(IAkkaKvClient)}.{nameof(WatchAsync)}."));

@@ -18,7 +18,11 @@ internal sealed class ClientConfiguration
 
     public string? Password { get; set; }
 
+    public string? CaFile { get; set; }
+
     public TimeSpan? Timeout { get; set; }
+
+    public TimeSpan? WatchStartTimeout { get; set; }
 
     public int? RequestsInFlight { get; set; }
 
@@ -61,6 +65,8 @@ internal sealed class ClientConfiguration
         options.ClusterId = ClusterId;
         options.User = User;
         options.Password = Password;
+        options.CaFile = CaFile;
+        options.WatchStartTimeout = WatchStartTimeout;
         options.Timeout = Timeout ?? options.Timeout;
         options.RequestsInFlight = RequestsInFlight ?? options.RequestsInFlight;
         options.RequestsWaiting = RequestsWaiting ?? options.RequestsWaiting;

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
+using System.Net.Security;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 
@@ -33,14 +34,18 @@ internal sealed class HttpTransport : IDisposable
     {
         _options = options;
         _endpoints = HttpEndpoint.Parse(options.Endpoints).ToDictionary(endpoint => endpoint.Address);
+        Tls = ClientTls.Of(options, _endpoints.Values);
         _credentials = ClientCredentials.Of(options.User, options.Password);
         _probes = CreateClient(followsRedirects: true);
         // HttpClient removes Authorization from a redirected request, but would send the login header to any host.
         _batches = _credentials is null ? _probes : CreateClient(followsRedirects: false);
-        _blocking = CreateClient(new BlockingHttpHandler(options.Tls, options.Timeout + ResponseGrace));
+        _blocking = CreateClient(new BlockingHttpHandler(Tls, options.Timeout + ResponseGrace));
     }
 
     public IReadOnlyList<string> Addresses => [.. _endpoints.Keys];
+
+    /// <summary>The TLS options of the client, for HTTPS and for lanes.</summary>
+    public SslClientAuthenticationOptions? Tls { get; }
 
     /// <summary>Whether lanes require TLS, according to the latest probe.</summary>
     public bool LanesUseTls => _lanesUseTls;
@@ -215,7 +220,7 @@ internal sealed class HttpTransport : IDisposable
             ConnectTimeout = ProbeTimeout,
             // The response to a watch never ends, and the node keeps the watch until the connection closes.
             ResponseDrainTimeout = TimeSpan.Zero,
-            SslOptions = ClientTls.Copy(_options.Tls, host: null),
+            SslOptions = ClientTls.Copy(Tls, host: null),
             UseProxy = MayUseProxy,
             // A batch belongs to many callers, so it must not become part of any one trace.
             ActivityHeadersPropagator = null,
@@ -243,7 +248,7 @@ internal sealed class HttpTransport : IDisposable
     /// <summary>An HTTPS endpoint is never bypassed in plaintext, and encrypted lanes require a certificate or a password.</summary>
     private bool AllowsDirectConnections(HttpEndpoint endpoint, EndpointInfo info) => !_options.DisableDirectConnections
         && (info.LanesUseTls
-            ? _credentials is not null || ClientTls.HasCertificate(_options.Tls)
+            ? _credentials is not null || ClientTls.HasCertificate(Tls)
             : endpoint.BatchUri.Scheme == Uri.UriSchemeHttp);
 
     /// <summary>A node's error response; null if the response is from something else, such as a proxy.</summary>

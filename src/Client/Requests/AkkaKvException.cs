@@ -1,30 +1,28 @@
+using System.ComponentModel;
+
 namespace AkkaKv.Protocol;
 
-/// <summary>
-/// A request failed, or its outcome is unknown. <see cref="Failure"/> gives the cause and the next step. The methods of
-/// <see cref="AkkaKvClientExtensions"/> throw a subclass for recoverable failures, and this type itself for an invalid request.
-/// </summary>
-public class AkkaKvException : Exception
+/// <summary>The class of every <see cref="AkkaKvRequestException"/>, which applications catch instead.</summary>
+/// <remarks>
+/// This type was released in this namespace. One of the same name in <c>AkkaKv</c> would be ambiguous in programs that import both.
+/// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public class AkkaKvException : AkkaKvRequestException
 {
     /// <summary>Creates an exception for a failure.</summary>
     public AkkaKvException(RequestFailure failure)
-        : base($"{failure.Error}: {failure.Message}") => Failure = failure;
+        : base($"{failure.Error}: {failure.Message}", failure, key: null, innerException: null)
+    {
+    }
 
     /// <summary>Creates an exception for a failed single-key request.</summary>
     /// <param name="failure">The failure.</param>
     /// <param name="key">The key; null if the request had none.</param>
     /// <param name="innerException">The local cause, if the failure did not come from a node.</param>
     public AkkaKvException(RequestFailure failure, string? key, Exception? innerException = null)
-        : base($"{failure.Error}: {failure.Message}{KeySuffix(key)}", innerException) => (Failure, Key) = (failure, key);
-
-    /// <summary>The failure reported by the node or the client.</summary>
-    public RequestFailure Failure { get; }
-
-    /// <summary>The key of the request; null if it had none, or several.</summary>
-    public string? Key { get; }
-
-    /// <summary>True if the same request may succeed later.</summary>
-    public bool IsTransient => Failure.IsTransient;
+        : base($"{failure.Error}: {failure.Message}{KeySuffix(key)}", failure, key, innerException)
+    {
+    }
 
     /// <inheritdoc/>
     public override string Message => Detail is null ? base.Message : $"{Failure.Error}: {Detail}{KeySuffix(Key)}";

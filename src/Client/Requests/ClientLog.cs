@@ -11,6 +11,9 @@ internal static partial class ClientLog
     [LoggerMessage(Level = LogLevel.Information, Message = "No direct connection to {Address}; requests use other routes: {Reason}")]
     public static partial void LaneUnreachable(ILogger log, string address, string reason);
 
+    [LoggerMessage(Level = LogLevel.Warning, Message = "A watch has not started yet, and keeps trying: {Reason}")]
+    public static partial void WatchWaits(ILogger log, string reason);
+
     [LoggerMessage(Level = LogLevel.Debug, Message = "A write is hedged, because {Address} has not answered it for {Milliseconds} ms")]
     public static partial void WriteHedged(ILogger log, string address, long milliseconds);
 

@@ -13,7 +13,7 @@ internal sealed class LaneClient : IAkkaKvClient, IDisposable
     {
         Options = options;
         _http = new HttpTransport(options);
-        var dialer = new LaneDialer(host => _http.LanesUseTls ? ClientTls.Copy(options.Tls, host) : null);
+        var dialer = new LaneDialer(host => _http.LanesUseTls ? ClientTls.Copy(_http.Tls, host) : null);
         var settings = ClientSettings.Of(options);
         _loop = new ClientLoop(_http.Addresses, settings, dialer, _http);
         _requests = new RequestSender(_loop, settings);

@@ -7,8 +7,8 @@ internal delegate IAsyncEnumerable<ClientReply> WatchAttempt(WatchKeys request, 
 
 /// <summary>Joins the attempts of a watch into one sequence. After a transient failure, it resumes from the last token.</summary>
 /// <remarks>
-/// The client's timeout applies only until the first batch, so a wrong address fails like any other request, but a later outage does not
-/// end the watch. Nor does a recreated cluster: it rejects the token, and the watch starts over with a <see cref="WatchReset"/>.
+/// An outage does not end the watch, even at its start. A wrong address looks the same, so a slow start is logged. Nor does a recreated
+/// cluster end it: that rejects the token, and the watch starts over with a <see cref="WatchReset"/>.
 /// </remarks>
 internal static class ResumingWatch
 {
@@ -22,10 +22,12 @@ internal static class ResumingWatch
         ArgumentNullException.ThrowIfNull(request);
         if (RequestLimits.Validate(request, 0) is { } invalid) throw ExceptionOf(invalid, request);
         request = request with { Key = request.Key.ToArray(), Id = "" };
-        using var stop = new CancellationTokenSource(options.Timeout, options.TimeProvider);
+        using var stop = new CancellationTokenSource(options.WatchStartTimeout ?? Timeout.InfiniteTimeSpan, options.TimeProvider);
         using var link = cancellationToken.UnsafeRegister(static source => ((CancellationTokenSource)source!).Cancel(), stop);
         var (retries, isEstablished, isCaughtUp) = (0, false, false);
         var isResetDue = false;
+        var started = options.TimeProvider.GetTimestamp();
+        var hasWarned = false;
         RequestFailure failure = NotReady.Unreachable("no node started the watch in time");
         while (true)
         {
@@ -54,6 +56,16 @@ internal static class ResumingWatch
                 request = request with { ResumeToken = "", IncludesExisting = true };
                 isResetDue = true;
                 continue;
+            }
+
+            if (failure.IsTransient && !isEstablished && options.TimeProvider.GetElapsedTime(started) >= options.Timeout)
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                // A limit is not an outage, and may never clear by itself.
+                if (failure is TooManyWatches) throw ExceptionOf(failure, request);
+                if (!hasWarned && options.LoggerFactory?.CreateLogger("AkkaKv.Client") is { } log)
+                    ClientLog.WatchWaits(log, failure.Message);
+                hasWarned = true;
             }
 
             if (failure.IsTransient)

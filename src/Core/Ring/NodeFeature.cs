@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace AkkaKv.Protocol;
 
 /// <summary>
@@ -5,6 +7,7 @@ namespace AkkaKv.Protocol;
 /// those that it requires (<see cref="RingDocument.Features"/>). The numeric values are part of the disk and wire formats.
 /// </summary>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum NodeFeature
 {
     /// <summary>

@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 
 namespace AkkaKv.Protocol;
 
 /// <summary>The state of a node in the ring. The numeric values are part of the disk format.</summary>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum RingMemberState
 {
     /// <summary>The node owns its share.</summary>
@@ -35,6 +37,7 @@ public enum RingMemberState
 /// <param name="Weight">Its share of the partitions relative to the other members; at least 1.</param>
 /// <param name="State">Its state in the ring.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RingMember(
     string Name, ReplicaId ReplicaId, string Host, int Port, string DataCenter, string Rack, int Weight, RingMemberState State)
 {
@@ -59,6 +62,7 @@ public sealed record RingMember(
 
 /// <summary>The phases in which a partition moves to other owners. The numeric values are part of the disk format.</summary>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum MovePhase
 {
     /// <summary>The partition is not moving.</summary>
@@ -75,6 +79,7 @@ public enum MovePhase
 /// <param name="Owners">Distinct indexes into the member list, in order of preference. During a move, the old owners.</param>
 /// <param name="ChangedInEpoch">The ring epoch in which the owners, or the phase of their move, last changed.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Partition(ImmutableArray<int> Owners, long ChangedInEpoch)
 {
     /// <summary>The owners to which the partition moves, in order of preference; empty if it is not moving.</summary>
@@ -102,6 +107,7 @@ public sealed record Partition(ImmutableArray<int> Owners, long ChangedInEpoch)
 /// <param name="Name">The data center name that its members report.</param>
 /// <param name="Replicas">The number of owners in the data center, at least 1.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DataCenterReplicas(string Name, int Replicas);
 
 /// <summary>Whether the partition count grows automatically. The numeric values are part of the disk format.</summary>
@@ -124,6 +130,7 @@ internal sealed record NodeLimits(int Least, int Most);
 /// it at startup. Nodes use only documents that the members have agreed on.
 /// </summary>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RingDocument
 {
     /// <summary>A random ID generated with the first ring. It keeps nodes of different clusters apart.</summary>

@@ -1,9 +1,12 @@
+using System.ComponentModel;
+
 namespace AkkaKv.Protocol;
 
 /// <summary>
 /// The wire number of each message, which is also its Akka manifest. The numbers are frozen and never reused.
 /// </summary>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum MessageKind
 {
     /// <summary>No message.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Google.Protobuf;
 
 namespace AkkaKv.Protocol;
@@ -7,6 +8,7 @@ namespace AkkaKv.Protocol;
 /// codecs.
 /// </summary>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ProtocolCodec
 {
     /// <summary>The kind of a message. Throws <see cref="ArgumentException"/> for a type that is not in the schema.</summary>

@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using Google.Protobuf;
 
 namespace AkkaKv.Protocol;
 
 /// <summary>Encodes and decodes a <see cref="Record"/>. The wire, the commit log and SSTables use the same encoding.</summary>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class RecordCodec
 {
     /// <summary>

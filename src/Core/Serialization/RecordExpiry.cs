@@ -1,7 +1,10 @@
+using System.ComponentModel;
+
 namespace AkkaKv.Protocol;
 
 /// <summary>Finds the expiries in an encoded record without decoding it.</summary>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class RecordExpiry
 {
     /// <summary>

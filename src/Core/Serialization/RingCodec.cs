@@ -1,10 +1,12 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using Google.Protobuf;
 
 namespace AkkaKv.Protocol;
 
 /// <summary>Encodes and decodes a <see cref="RingDocument"/>, for disk and wire.</summary>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class RingCodec
 {
     /// <summary>Encodes a ring.</summary>

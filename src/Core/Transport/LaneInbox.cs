@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 
 namespace AkkaKv.Protocol;
 
 /// <summary>The receiving half of a lane, which reassembles messages from frames. It has no actor, clock or network.</summary>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LaneInbox
 {
     /// <summary>The largest message that is reassembled: the largest record plus its enclosing message.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 
 namespace AkkaKv.Protocol;
 
@@ -6,6 +7,7 @@ namespace AkkaKv.Protocol;
 /// <param name="Store">The random ID generated when the store was created.</param>
 /// <param name="Synced">The highest sequence number that has been fsynced, not merely written.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StoreProgress(ulong Store, ulong Synced);
 
 /// <summary>
@@ -19,6 +21,7 @@ public sealed record StoreProgress(ulong Store, ulong Synced);
 /// <param name="RingEpoch">The epoch of the sender's ring; 0 for none.</param>
 /// <param name="Starts">How many times the sender's data directory has been opened.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LaneHello(Guid ClusterId, ReplicaId Replica, string Name, ulong Session, long RingEpoch, ulong Starts)
     : IProtocolMessage
 {
@@ -76,6 +79,7 @@ public sealed record LaneHello(Guid ClusterId, ReplicaId Replica, string Name, u
 
 /// <summary>Why a node rejects a peer's data directory when a lane opens. The numeric values are part of the wire format.</summary>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum LaneVerdict
 {
     /// <summary>The disk is not the reason.</summary>
@@ -109,6 +113,7 @@ public enum LaneVerdict
 /// <param name="Session">The session of the hello.</param>
 /// <param name="Self">The responding node's own hello.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LaneWelcome(ulong Session, LaneHello Self) : IProtocolMessage
 {
     /// <summary>True if the responding node was connected to the recipient's previous process until that process ended.</summary>
@@ -125,6 +130,7 @@ public sealed record LaneWelcome(ulong Session, LaneHello Self) : IProtocolMessa
 /// <param name="Session">The session of that hello or frame.</param>
 /// <param name="Reason">The reason, and what to do about it.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LaneRefused(ulong Session, string Reason) : IProtocolMessage
 {
     /// <summary>What is wrong with the peer's disk, if that is the reason.</summary>
@@ -139,6 +145,7 @@ public sealed record LaneRefused(ulong Session, string Reason) : IProtocolMessag
 /// <param name="TotalBytes">Length of the whole body, if this is a chunk; otherwise 0.</param>
 /// <param name="Offset">Where in the whole body this chunk begins.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct LaneItem(
     ulong Number, MessageKind Kind, TimeSpan Remaining, ReadOnlyMemory<byte> Body, int TotalBytes = 0, int Offset = 0);
 
@@ -149,6 +156,7 @@ public readonly record struct LaneItem(
 /// <param name="RingEpoch">The epoch of the ring that the sender used to route the messages.</param>
 /// <param name="Clock">The sender's hybrid clock.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LaneFrame(
     ulong Session, ulong Sequence, ImmutableArray<LaneItem> Items, long RingEpoch, HybridTimestamp Clock) : IProtocolMessage
 {
@@ -178,6 +186,7 @@ public sealed record LaneFrame(
 /// <param name="Session">The session of the frames.</param>
 /// <param name="Through">All frames up to this sequence number have arrived, or were permanently lost.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LaneAck(ulong Session, ulong Through) : IProtocolMessage
 {
     /// <summary>True if a client should use other nodes while it can, because this one is starting or stopping.</summary>

@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 
 namespace AkkaKv.Protocol;
 
 /// <summary>The limits for one direction of a lane.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LaneSettings
 {
     /// <summary>The maximum number of unacknowledged bytes.</summary>
@@ -41,6 +43,7 @@ public sealed record LaneSettings
 /// closes, and requests in flight fail.</para>
 /// </remarks>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LaneOutbox
 {
     /// <summary>Space for an item's other fields, which take at most 43 bytes.</summary>

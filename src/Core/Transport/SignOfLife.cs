@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 
 namespace AkkaKv.Protocol;
 
@@ -8,6 +9,7 @@ namespace AkkaKv.Protocol;
 /// <param name="Starts">How many times the replica's data directory has been opened.</param>
 /// <param name="Count">How many times since then the replica has refuted a suspicion or rebuilt its actor system.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Incarnation(ulong Starts, ulong Count) : IComparable<Incarnation>
 {
     /// <inheritdoc/>
@@ -33,6 +35,7 @@ public readonly record struct Incarnation(ulong Starts, ulong Count) : IComparab
 /// <param name="Subject">The suspected member.</param>
 /// <param name="Incarnation">The member's latest incarnation that the sender knows.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Suspicion(ReplicaId Subject, Incarnation Incarnation);
 
 /// <summary>
@@ -47,6 +50,7 @@ public readonly record struct Suspicion(ReplicaId Subject, Incarnation Incarnati
 /// The latest <see cref="SentAt"/> received from the recipient; 0 for none. It confirms that the recipient's heartbeats arrive.
 /// </param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SignOfLife(Guid ClusterId, ReplicaId Replica, Incarnation Incarnation, long SentAt, long Echo) : IProtocolMessage
 {
     /// <summary>The maximum number of suspicions in one heartbeat. Any others are spread over the following heartbeats.</summary>

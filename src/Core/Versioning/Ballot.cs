@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace AkkaKv.Protocol;
 
 /// <summary>
@@ -6,6 +8,7 @@ namespace AkkaKv.Protocol;
 /// <param name="Round">From 1; 0 means no ballot.</param>
 /// <param name="Proposer">The proposer's replica ID for a ring change, or a random process ID for a strong key.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Ballot(ulong Round, ulong Proposer) : IComparable<Ballot>
 {
     /// <inheritdoc/>

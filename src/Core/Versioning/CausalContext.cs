@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
+using System.ComponentModel;
 using System.Security.Cryptography;
 using Google.Protobuf;
 
@@ -10,6 +11,7 @@ namespace AkkaKv.Protocol;
 /// <param name="KeyToken">The token of the key.</param>
 /// <param name="PurgeNumber">The partition's purge number at the time of the read.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CausalContext(VersionVector Vector, Token KeyToken, ulong PurgeNumber)
 {
     /// <summary>
@@ -24,6 +26,7 @@ public sealed record CausalContext(VersionVector Vector, Token KeyToken, ulong P
 
 /// <summary>The result of opening a context token.</summary>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ContextVerdict
 {
     /// <summary>This cluster issued the token for this key.</summary>
@@ -50,6 +53,7 @@ public enum ContextVerdict
 /// <see cref="VersionActor.Restore"/>. Nodes of earlier releases ignore the optional dot, so their write keeps that version as a sibling.
 /// </remarks>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ContextSeal
 {
     /// <summary>The maximum token size in bytes, enough for over 200 entries.</summary>

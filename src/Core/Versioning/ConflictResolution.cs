@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace AkkaKv.Protocol;
 
 /// <summary>Selects the versions of a record that readers see, by the conflict policy of its key.</summary>
@@ -8,6 +10,7 @@ namespace AkkaKv.Protocol;
 /// versions until the next write, which supersedes everything that its coordinator has seen.
 /// </remarks>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ConflictResolution
 {
     /// <summary>

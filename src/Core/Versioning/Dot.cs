@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Globalization;
 
 namespace AkkaKv.Protocol;
@@ -9,6 +10,7 @@ namespace AkkaKv.Protocol;
 /// <param name="Replica">The replica that coordinates the writes.</param>
 /// <param name="Epoch">The replica's dot epoch, from 1.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct VersionActor(ReplicaId Replica, uint Epoch) : IComparable<VersionActor>
 {
     /// <summary>
@@ -48,6 +50,7 @@ public readonly record struct VersionActor(ReplicaId Replica, uint Epoch) : ICom
 /// <param name="Actor">The actor that coordinated the write.</param>
 /// <param name="Counter">The number of the write, from 1.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Dot(VersionActor Actor, ulong Counter) : IComparable<Dot>
 {
     /// <inheritdoc/>

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace AkkaKv.Protocol;
 
 /// <summary>
@@ -6,6 +8,7 @@ namespace AkkaKv.Protocol;
 /// clock. Thread-safe.
 /// </summary>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HybridLogicalClock
 {
     private readonly TimeProvider _time;

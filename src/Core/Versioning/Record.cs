@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using System.Runtime.InteropServices;
 
 namespace AkkaKv.Protocol;
@@ -20,6 +21,7 @@ namespace AkkaKv.Protocol;
 /// and pasts.</para>
 /// </remarks>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Record : IEquatable<Record>
 {
     /// <summary>A record with this many siblings rejects writes that would add one.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
@@ -9,6 +10,7 @@ namespace AkkaKv.Protocol;
 /// <param name="Actor">The actor that counts the writes.</param>
 /// <param name="Counter">The highest write seen, from 1.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct VectorEntry(VersionActor Actor, ulong Counter);
 
 /// <summary>
@@ -20,6 +22,7 @@ public readonly record struct VectorEntry(VersionActor Actor, ulong Counter);
 /// Eventually Consistent Stores", 2014.
 /// </remarks>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class VersionVector : IEquatable<VersionVector>
 {
     private readonly ImmutableArray<VectorEntry> _entries;

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Akka;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
@@ -17,6 +18,8 @@ namespace AkkaKv.Node;
 /// The Akka.Hosting registry key for a node's request router. Inject <c>IRequiredActor&lt;KvRouter&gt;</c> and send
 /// <see cref="Protocol.Put"/>, <see cref="Protocol.Get"/> and <see cref="Protocol.Delete"/> messages to the actor.
 /// </summary>
+/// <remarks>Superseded by <c>AkkaKvActor</c>.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class KvRouter;
 
 /// <summary>Runs a node inside any .NET host.</summary>

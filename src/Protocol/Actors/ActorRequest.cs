@@ -99,7 +99,7 @@ internal sealed class ActorRequest
         }
         catch (AkkaKvTimeoutException e) when (e.Failure is RequestTimeout timeout)
         {
-            return ResponseOf(timeout with { Retry = e.Repetition });
+            return ResponseOf(timeout with { Retry = e.Retry });
         }
         catch (AkkaKvException e)
         {

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Net;
 using System.Net.Sockets;
 using Akka.Actor;
@@ -28,6 +29,7 @@ namespace AkkaKv.Protocol;
 /// Found? found = await kv.GetAsync("name");
 /// </code>
 /// </example>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class AkkaKvClient : IAkkaKvClient
 {
     private readonly ActorSystem? _owned;

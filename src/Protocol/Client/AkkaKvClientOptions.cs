@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace AkkaKv.Protocol;
 
 /// <summary>Timeouts, limits, credentials and TLS settings for an <see cref="AkkaKvClient"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AkkaKvClientOptions
 {
     /// <summary>The timeout, including retries, for requests that do not specify their own. The default is 5 seconds.</summary>

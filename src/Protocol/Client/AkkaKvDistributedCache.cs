@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Microsoft.Extensions.Caching.Distributed;
 
 namespace AkkaKv.Protocol;
@@ -21,6 +22,7 @@ public sealed class AkkaKvDistributedCache : IDistributedCache
     /// <param name="client">The client. The cache does not dispose it.</param>
     /// <param name="prefix">A prefix for every key. A prefixed key longer than 1,024 UTF-8 bytes is shortened with a hash.</param>
     /// <param name="time">The clock for expirations, or null for the system clock.</param>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public AkkaKvDistributedCache(AkkaKvClient client, string prefix = "", TimeProvider? time = null)
         : this((IAkkaKvClient)client, prefix, time)
     {

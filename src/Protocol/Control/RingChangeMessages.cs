@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace AkkaKv.Protocol;
 
 // The Paxos messages for every ring after the first, which add an epoch to those in ControlMessages, and partition move reports.
@@ -9,12 +11,14 @@ namespace AkkaKv.Protocol;
 /// <param name="Epoch">The epoch of the ring to decide. The receiver must have the previous ring.</param>
 /// <param name="Prepare">The proposer's ballot.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record EpochPrepare(long Epoch, RingPrepare Prepare) : IControlMessage;
 
 /// <summary>A promise for an epoch.</summary>
 /// <param name="Epoch">The epoch.</param>
 /// <param name="Promise">The promise.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record EpochPromise(long Epoch, RingPromise Promise) : IControlMessage;
 
 /// <summary>
@@ -24,23 +28,27 @@ public sealed record EpochPromise(long Epoch, RingPromise Promise) : IControlMes
 /// <param name="Epoch">The epoch.</param>
 /// <param name="Accept">The ring.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record EpochAccept(long Epoch, RingAccept Accept) : IControlMessage;
 
 /// <summary>An acceptance for an epoch.</summary>
 /// <param name="Epoch">The epoch.</param>
 /// <param name="Accepted">The acceptance.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record EpochAccepted(long Epoch, RingAccepted Accepted) : IControlMessage;
 
 /// <summary>A rejection for an epoch.</summary>
 /// <param name="Epoch">The epoch.</param>
 /// <param name="Reject">The rejection.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record EpochReject(long Epoch, RingReject Reject) : IControlMessage;
 
 /// <summary>Requests a member's progress on the current partition moves. The response is <see cref="MoveReport"/>.</summary>
 /// <param name="Epoch">The epoch of the sender's ring.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MoveReportQuery(long Epoch) : IControlMessage;
 
 /// <summary>A member's progress on the current partition moves.</summary>
@@ -54,10 +62,12 @@ public sealed record MoveReportQuery(long Epoch) : IControlMessage;
 /// <param name="PulledBytes">Bytes received for the current moves.</param>
 /// <param name="Detail">A description of the member's current activity.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MoveReport(
     ulong Replica, long PersistedEpoch, byte[] Pulled, bool HoldsOnlyItsOwn, long PulledBytes, string Detail) : IControlMessage;
 
 /// <summary>A request to join the ring. There is no direct response: the sender repeats the request until a ring includes it.</summary>
 /// <param name="Card">The sender.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record JoinRequest(MemberCard Card) : IControlMessage;

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace AkkaKv.Protocol;
 
 // Messages between the autoscaler and the members.
@@ -5,6 +7,7 @@ namespace AkkaKv.Protocol;
 /// <summary>Asks a member for its load. The response is <see cref="LoadReport"/>.</summary>
 /// <param name="Epoch">The epoch of the sender's ring.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LoadQuery(long Epoch) : IControlMessage;
 
 /// <summary>A member's load and free disk space.</summary>
@@ -14,5 +17,6 @@ public sealed record LoadQuery(long Epoch) : IControlMessage;
 /// <param name="DataBytes">The size of its stores.</param>
 /// <param name="FreeBytes">Free space on its disk; 0 if unknown.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LoadReport(
     ulong Replica, long RequestsPerSecond, long P99Microseconds, long DataBytes, long FreeBytes) : IControlMessage;

@@ -37,7 +37,7 @@ public sealed class AkkaKvProjection(
     /// Processes existing and new events until it is canceled. Outages are logged and retried. Any other exception, such as one from the
     /// handler, ends the run, and the next run starts with the event that caused it.
     /// </summary>
-    /// <exception cref="AkkaKvException">The cluster rejected a transaction, for example because a key is not strong.</exception>
+    /// <exception cref="AkkaKvRequestException">The cluster rejected a transaction, for example because a key is not strong.</exception>
     /// <exception cref="InvalidOperationException">The offset is not from this query and journal, or <c>all-events</c> is off.</exception>
     public Task RunAsync(CancellationToken cancellationToken) => RunAsync(isLive: true, cancellationToken);
 

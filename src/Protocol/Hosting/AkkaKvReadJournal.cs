@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Akka;
 using Akka.Actor;
 using Akka.Configuration;
@@ -22,8 +23,8 @@ namespace AkkaKv.Hosting;
 /// starts from the first event.</para>
 /// <para>Queries return only events that were acknowledged or that every recovery is guaranteed to replay. If a writer crashes during a
 /// persist, a tag query waits for the persist timeout (<c>timeout</c>) before it continues.</para>
-/// <para>A stream fails with <see cref="AkkaKvException"/> if the cluster does not respond in time. Restart it from the last offset, for
-/// example with a <c>RestartSource</c>.</para>
+/// <para>A stream fails with <see cref="AkkaKvRequestException"/> if the cluster does not respond in time. Restart it from the last offset,
+/// for example with a <c>RestartSource</c>.</para>
 /// </remarks>
 /// <example>
 /// <code>
@@ -171,6 +172,7 @@ public sealed class AkkaKvReadJournal : IPersistenceIdsQuery, ICurrentPersistenc
 }
 
 /// <summary>Creates the read journal of an actor system. Called by Akka.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class AkkaKvReadJournalProvider(ExtendedActorSystem system, Config config) : IReadJournalProvider
 {
     /// <inheritdoc/>

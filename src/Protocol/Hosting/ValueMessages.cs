@@ -14,7 +14,7 @@ public abstract record ValueRequest(string Key)
 {
     internal abstract TimeSpan? Timeout { get; }
 
-    /// <exception cref="AkkaKvException">The request has failed.</exception>
+    /// <exception cref="AkkaKvRequestException">The request has failed.</exception>
     internal abstract Task<object> RunAsync(IAkkaKvClient client);
 }
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using System.Net.Security;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
@@ -24,6 +25,7 @@ namespace AkkaKv.Protocol;
 /// <para>A node replaces its certificate and CAs when their files change. Each handshake uses the ones that are current when it starts,
 /// and established connections are not affected.</para>
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PeerTls
 {
     /// <summary>The intermediate CA certificates that were loaded from the same file as each certificate.</summary>

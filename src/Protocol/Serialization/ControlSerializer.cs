@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using System.ComponentModel;
 using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Serialization;
@@ -20,6 +21,7 @@ namespace AkkaKv.Protocol;
 /// would accept any type that a peer names.</para>
 /// </remarks>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ControlSerializer : Serializer
 {
     /// <summary>The serializer's ID on the wire. Akka reserves IDs up to 100.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Globalization;
 using System.Runtime.Serialization;
 using Akka.Actor;
@@ -10,6 +11,7 @@ namespace AkkaKv.Protocol;
 /// valid if a type is renamed.
 /// </summary>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ProtocolSerializer : SerializerWithStringManifest
 {
     /// <summary>The serializer's ID on the wire. Akka reserves IDs up to 100.</summary>

@@ -1,4 +1,6 @@
+using System.ComponentModel;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Runtime.Loader;
 using System.Text.RegularExpressions;
 using AkkaKv.DistributedLock;
@@ -29,6 +31,39 @@ public sealed partial class PublicSurfaceTests
         var surface = SurfaceOf(Packages.Single(package => package.GetName().Name == name));
         if (Environment.GetEnvironmentVariable("AKKAKV_WRITE_API") == "1") File.WriteAllText(file, surface);
         Assert.Equal(File.ReadAllText(file), surface);
+    }
+
+    [Fact]
+    public void Obsolete_types_and_members_should_be_hidden_from_IntelliSense()
+    {
+        const BindingFlags declared = BindingFlags.Public | BindingFlags.Instance | BindingFlags.Static | BindingFlags.DeclaredOnly;
+        var obsolete = Packages.SelectMany(package => package.GetExportedTypes())
+            .SelectMany(type => type.GetMembers(declared).Append(type))
+            // The compiler marks ref structs, and constructors of types with required members, for older compilers.
+            .Where(member => !member.IsDefined(typeof(CompilerFeatureRequiredAttribute), inherit: false))
+            .Where(member => member.IsDefined(typeof(ObsoleteAttribute), inherit: false)).ToList();
+
+        Assert.NotEmpty(obsolete);
+        Assert.Empty(obsolete.Where(member => !IsHidden(member)).Select(member => $"{member.DeclaringType} {member}"));
+    }
+
+    /// <summary>A warning would break the programs that treat warnings as errors.</summary>
+    [Theory]
+    [InlineData(typeof(AkkaKvClient), null)]
+    [InlineData(typeof(AkkaKvClientOptions), null)]
+    [InlineData(typeof(AkkaKvException), null)]
+    [InlineData(typeof(Consistency), null)]
+    [InlineData(typeof(AkkaKvClientExtensions), "GetAsync")]
+    [InlineData(typeof(AkkaKvClientExtensions), "TryAddAsync")]
+    [InlineData(typeof(AkkaKvTransaction), "GetAsync")]
+    [InlineData(typeof(AkkaKvTimeoutException), "Repetition")]
+    [InlineData(typeof(AkkaKvTimeoutException), "Transaction")]
+    public void Superseded_api_should_be_hidden_without_a_warning(Type type, string? name)
+    {
+        var members = name is null ? [type] : type.GetMember(name);
+
+        Assert.NotEmpty(members);
+        Assert.All(members, member => Assert.True(IsHidden(member) && !member.IsDefined(typeof(ObsoleteAttribute), inherit: false)));
     }
 
     /// <summary>The latest release recorded its API, so this needs no build of it.</summary>
@@ -67,7 +102,9 @@ public sealed partial class PublicSurfaceTests
         var before = releasedSurfaces.SelectMany(MembersOf).ToList();
         Assert.Contains(" namespace AkkaKv.Protocol class Found: public bool IsSloppy { get; init; }", before);
         // The web SDK exported the node's empty Program class, which conflicted with the one of an embedding application.
-        var gone = before.Except(Packages.SelectMany(package => MembersOf(SurfaceOf(package))))
+        // These properties have moved to the base class, where both compilers and the runtime find them.
+        var gone = before.Select(member => MovedProperty().Replace(member, " namespace AkkaKv class AkkaKvRequestException:"))
+            .Except(Packages.SelectMany(package => MembersOf(SurfaceOf(package))))
             .Except([" class Program", " class Program: public Program()"])
             // These limits were raised. A program that was compiled with the old values stays within the new ones.
             .Except([" namespace AkkaKv.Protocol class Transact: public const int MaximumBytes = 4194304;"])
@@ -76,6 +113,9 @@ public sealed partial class PublicSurfaceTests
             .Except([" namespace AkkaKv class AkkaKvUpdateExtensions: where T : AkkaKv.IMergeable<T>"]);
         Assert.True(!gone.Any(), string.Join('\n', gone));
     }
+
+    private static bool IsHidden(MemberInfo member) =>
+        member.GetCustomAttribute<EditorBrowsableAttribute>(inherit: false)?.State == EditorBrowsableState.Never;
 
     private static string SurfaceOf(Assembly package) =>
         package.GeneratePublicApi(new ApiGeneratorOptions { IncludeAssemblyAttributes = false }).ReplaceLineEndings("\n").TrimEnd() + "\n";
@@ -104,6 +144,9 @@ public sealed partial class PublicSurfaceTests
             }
         }
     }
+
+    [GeneratedRegex(@"^ namespace AkkaKv\.Protocol class AkkaKvException:(?=.* (Failure|Key|IsTransient) \{ get; \})")]
+    private static partial Regex MovedProperty();
 
     [GeneratedRegex(@"^namespace [\w.]+|(?<=^public .*)\b(class|struct|interface|enum) \w+(<[\w, ]+>)?")]
     private static partial Regex TypeHead();

@@ -203,6 +203,20 @@ public sealed class ClientCertificateTests : IAsyncDisposable, IAsyncLifetime
 
     private KvHttp Kv(HttpClient http) => new(http, Server.Running.HttpAddress);
 
+    [Fact]
+    public async Task Connection_string_should_log_in_and_trust_only_its_ca_file()
+    {
+        await StartAsync(Enforced.WithPassword("app", Passwords.Hash("pass;word", iterations: 1)));
+        var login = $"https://localhost:{Server.Running.HttpAddress.Port};User=app;Password=\"pass;word\"";
+        await using var trusting = AkkaKvCluster.Connect(new AkkaKvOptions { Endpoints = [$"{login};CaFile={_nodes.File}"], Timeout = Eventually.Limit });
+        await using var distrusting = AkkaKvCluster.Connect($"{login};CaFile={_clientRoot.File}");
+
+        Assert.IsType<Written>(await trusting.SendAsync(Write));
+        Assert.IsType<Forbidden>(await trusting.SendAsync(new Put("shared/key", "1")));
+        var failure = Assert.IsType<NotReady>(await distrusting.SendAsync(Write with { Timeout = TimeSpan.FromMilliseconds(500) }));
+        Assert.DoesNotContain("pass;word", failure.ToString(), StringComparison.Ordinal);
+    }
+
     private async Task StartAsync(AccessPolicy policy)
     {
         _cluster = new TestCluster(1, OneNode.Hocon + Settings + """

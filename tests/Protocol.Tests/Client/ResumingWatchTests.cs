@@ -50,11 +50,49 @@ public sealed class ResumingWatchTests
     }
 
     [Fact]
-    public async Task Timeout_should_end_a_watch_that_was_never_established_with_the_last_cause()
+    public async Task Watch_should_wait_out_an_outage_at_its_start()
+    {
+        var time = new RecordingTime();
+        _attempts.Enqueue([Stopping]);
+        _attempts.Enqueue([new WatchBatch([new WatchCaughtUp()], "1")]);
+        time.AutoAdvanceAmount = TimeSpan.FromMinutes(1);
+        await using var batches = Watch(new AkkaKvOptions { TimeProvider = time }).GetAsyncEnumerator();
+
+        var first = batches.MoveNextAsync();
+        await time.Pause;
+        time.Advance(TimeSpan.FromHours(1));
+
+        Assert.True(await first);
+        Assert.Equal("1", batches.Current.ResumeToken);
+    }
+
+    [Fact]
+    public async Task Missing_rights_should_fail_a_watch_at_once()
+    {
+        _attempts.Enqueue([new Forbidden("No.")]);
+        await using var batches = Watch(new AkkaKvOptions { TimeProvider = new FakeTimeProvider() }).GetAsyncEnumerator();
+
+        await Assert.ThrowsAsync<AkkaKvAccessException>(() => batches.MoveNextAsync().AsTask());
+    }
+
+    [Fact]
+    public async Task Limit_on_watches_should_fail_a_new_watch_after_the_timeout()
+    {
+        var time = new FakeTimeProvider { AutoAdvanceAmount = TimeSpan.FromMinutes(1) };
+        _attempts.Enqueue([new TooManyWatches(1)]);
+        await using var batches = Watch(new AkkaKvOptions { TimeProvider = time }).GetAsyncEnumerator();
+
+        var error = await Assert.ThrowsAsync<AkkaKvUnavailableException>(() => batches.MoveNextAsync().AsTask());
+
+        Assert.IsType<TooManyWatches>(error.Failure);
+    }
+
+    [Fact]
+    public async Task Start_timeout_should_end_a_watch_that_was_never_established_with_the_last_cause()
     {
         var time = new FakeTimeProvider();
         _attempts.Enqueue([Stopping]);
-        await using var batches = Watch(new AkkaKvOptions { TimeProvider = time }).GetAsyncEnumerator();
+        await using var batches = Watch(new AkkaKvOptions { TimeProvider = time, WatchStartTimeout = TimeSpan.FromSeconds(5) }).GetAsyncEnumerator();
         var first = batches.MoveNextAsync().AsTask();
         time.Advance(TimeSpan.FromSeconds(5));
         Assert.Equal(Stopping, (await Assert.ThrowsAsync<AkkaKvUnavailableException>(() => first)).Failure);
@@ -66,7 +104,8 @@ public sealed class ResumingWatchTests
         var time = new FakeTimeProvider();
         using var stop = new CancellationTokenSource();
         _attempts.Enqueue([new WatchBatch([], "1")]);
-        await using var batches = Watch(new AkkaKvOptions { TimeProvider = time }).GetAsyncEnumerator(stop.Token);
+        var options = new AkkaKvOptions { TimeProvider = time, WatchStartTimeout = TimeSpan.FromSeconds(5) };
+        await using var batches = Watch(options).GetAsyncEnumerator(stop.Token);
         Assert.True(await batches.MoveNextAsync());
         time.Advance(TimeSpan.FromHours(1));
         var next = batches.MoveNextAsync().AsTask();

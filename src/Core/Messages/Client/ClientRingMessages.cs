@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 
 namespace AkkaKv.Protocol;
 
 /// <summary>Requests a node's current ring. The response is <see cref="ClientRing"/> or <see cref="NotReady"/>.</summary>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClientRingQuery : IProtocolMessage
 {
     /// <summary>The epoch of the client's ring; 0 for none. A release before 0.5.0 ignores it, and sends the whole ring.</summary>
@@ -34,6 +36,7 @@ internal sealed record UnreachableOwner(ReplicaId Replica, int LanePort);
 /// <param name="Port">The node's Akka port.</param>
 /// <param name="DataCenter">The name of the node's data center.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClientRingMember(ReplicaId Replica, string Host, int Port, string DataCenter)
 {
     /// <summary>The port for lane connections; 0 if the responding node does not know it yet.</summary>
@@ -43,6 +46,7 @@ public sealed record ClientRingMember(ReplicaId Replica, string Host, int Port, 
 /// <summary>One of the equal-sized ranges of the token space.</summary>
 /// <param name="Owners">Indexes into the list of members, in order of preference.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClientPartition(ImmutableArray<int> Owners);
 
 /// <summary>
@@ -53,6 +57,7 @@ public sealed record ClientPartition(ImmutableArray<int> Owners);
 /// <param name="Members">All members, including former ones, so that indexes match the ring document.</param>
 /// <param name="Partitions">The Q partitions, where Q is a power of two. Partition i starts at token i * 2^64 / Q.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClientRing(long Epoch, ImmutableArray<ClientRingMember> Members, ImmutableArray<ClientPartition> Partitions)
     : ClientReply
 {

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 
 namespace AkkaKv.Protocol;
 
@@ -12,6 +13,7 @@ namespace AkkaKv.Protocol;
 /// </summary>
 /// <param name="Range">The partition.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record RepairRequest(RepairRange Range) : ReplicaRequest;
 
 /// <summary>A partition, expressed as a range of Merkle tree leaves.</summary>
@@ -19,6 +21,7 @@ public abstract record RepairRequest(RepairRange Range) : ReplicaRequest;
 /// <param name="UntilLeaf">The first leaf after the partition.</param>
 /// <param name="LeafBits">Binary logarithm of the number of leaves in the whole token space.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct RepairRange(uint FromLeaf, uint UntilLeaf, uint LeafBits);
 
 /// <summary>
@@ -32,6 +35,7 @@ public readonly record struct RepairRange(uint FromLeaf, uint UntilLeaf, uint Le
 /// <param name="Depth">How many levels to descend, at most <see cref="MaximumDepth"/>; 0 for the nodes' own hashes.</param>
 /// <param name="IsUpperHalf">True for the upper 32 bits of the hashes, false for the lower; ignored for depth 0.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TreeQuery(RepairRange Range, uint Level, ImmutableArray<uint> Nodes, uint Depth, bool IsUpperHalf)
     : RepairRequest(Range)
 {
@@ -62,6 +66,7 @@ public sealed record TreeQuery(RepairRange Range, uint Level, ImmutableArray<uin
 /// <param name="FromToken">The lowest token to include.</param>
 /// <param name="Limit">The response ends after the token at which it reaches this many entries.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LeafQuery(RepairRange Range, ImmutableArray<uint> Leaves, ulong FromToken, uint Limit) : RepairRequest(Range)
 {
     /// <summary>The maximum number of leaves in a query.</summary>
@@ -82,6 +87,7 @@ public sealed record LeafQuery(RepairRange Range, ImmutableArray<uint> Leaves, u
 /// <param name="After">Only rows after this row key; empty for all.</param>
 /// <param name="LimitBytes">The response ends with the row that reaches this size.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RecordQuery(RepairRange Range, ImmutableArray<ulong> Tokens, ReadOnlyMemory<byte> After, uint LimitBytes)
     : RepairRequest(Range)
 {
@@ -105,6 +111,7 @@ public sealed record RecordQuery(RepairRange Range, ImmutableArray<ulong> Tokens
 /// <param name="Range">The partition.</param>
 /// <param name="Rows">The records; at most <see cref="MaximumRows"/>.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RecordPush(RepairRange Range, ImmutableArray<ReplicaRow> Rows) : RepairRequest(Range)
 {
     /// <summary>The lowest purge number of the partition under which any of the records was read.</summary>
@@ -121,6 +128,7 @@ public sealed record RecordPush(RepairRange Range, ImmutableArray<ReplicaRow> Ro
 /// </param>
 /// <param name="Hashes">The record's hash, for each token.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record EntryOffer(RepairRange Range, ImmutableArray<ulong> Tokens, ImmutableArray<ulong> Hashes) : RepairRequest(Range);
 
 /// <summary>
@@ -133,6 +141,7 @@ public sealed record EntryOffer(RepairRange Range, ImmutableArray<ulong> Tokens,
 /// <param name="LimitBytes">The response ends with the row that reaches this size; bounded as in <see cref="RecordQuery"/>.</param>
 /// <param name="RingEpoch">The epoch of the ring in which the move began.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TransferQuery(RepairRange Range, ReadOnlyMemory<byte> After, uint LimitBytes, long RingEpoch) : RepairRequest(Range)
 {
     /// <summary>The sender's purge number for the partition; a receiver with an older one adopts it before it reads.</summary>
@@ -145,6 +154,7 @@ public sealed record TransferQuery(RepairRange Range, ReadOnlyMemory<byte> After
 /// empty node is 0.
 /// </param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TreeHashes(ImmutableArray<uint> Hashes) : ReplicaReply;
 
 /// <summary>The tokens and hashes of the records in leaves.</summary>
@@ -153,9 +163,11 @@ public sealed record TreeHashes(ImmutableArray<uint> Hashes) : ReplicaReply;
 /// <param name="IsEnd">True if the leaves hold no more records.</param>
 /// <param name="NextToken">The token at which to continue; the response is complete for all tokens below it.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LeafEntries(ImmutableArray<ulong> Tokens, ImmutableArray<ulong> Hashes, bool IsEnd, ulong NextToken) : ReplicaReply;
 
 /// <summary>The offered records that the receiver lacks, or holds with another hash.</summary>
 /// <param name="Tokens">The tokens of these records, ascending.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record EntriesWanted(ImmutableArray<ulong> Tokens) : ReplicaReply;

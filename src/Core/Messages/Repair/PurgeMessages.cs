@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 
 namespace AkkaKv.Protocol;
 
@@ -13,6 +14,7 @@ namespace AkkaKv.Protocol;
 /// <param name="RingEpoch">The epoch of the ring that the purging node uses.</param>
 /// <param name="RingDigest">A digest of the partition's placement in that ring. A receiver with a different digest rejects.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct PurgeTicket(ulong Number, ulong Id, long RingEpoch, ulong RingDigest);
 
 /// <summary>
@@ -23,6 +25,7 @@ public readonly record struct PurgeTicket(ulong Number, ulong Id, long RingEpoch
 /// <param name="Range">The partition.</param>
 /// <param name="Ticket">The purge.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record PurgeRequest(RepairRange Range, PurgeTicket Ticket) : RepairRequest(Range);
 
 /// <summary>
@@ -32,6 +35,7 @@ public abstract record PurgeRequest(RepairRange Range, PurgeTicket Ticket) : Rep
 /// <param name="Range">The partition.</param>
 /// <param name="Ticket">The purge.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PurgeRaise(RepairRange Range, PurgeTicket Ticket) : PurgeRequest(Range, Ticket);
 
 /// <summary>
@@ -45,6 +49,7 @@ public sealed record PurgeRaise(RepairRange Range, PurgeTicket Ticket) : PurgeRe
 /// The response ends no later than the token at which it reaches this many entries; at most <see cref="LeafQuery.MaximumLimit"/>.
 /// </param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PurgeList(RepairRange Range, PurgeTicket Ticket, ulong FromToken, uint Limit) : PurgeRequest(Range, Ticket)
 {
     /// <summary>The ID to use while no member has raised its purge number.</summary>
@@ -60,6 +65,7 @@ public sealed record PurgeList(RepairRange Range, PurgeTicket Ticket, ulong From
 /// <param name="Tokens">The token of each record, ascending; at most <see cref="MaximumRecords"/>.</param>
 /// <param name="Hashes">The record's hash, for each token.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PurgeRemove(RepairRange Range, PurgeTicket Ticket, ImmutableArray<ulong> Tokens, ImmutableArray<ulong> Hashes)
     : PurgeRequest(Range, Ticket)
 {
@@ -76,6 +82,7 @@ public sealed record PurgeRemove(RepairRange Range, PurgeTicket Ticket, Immutabl
 /// <param name="Ticket">The purge.</param>
 /// <param name="Keys">The keys to prune; at most <see cref="MaximumKeys"/>.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PurgePrune(RepairRange Range, PurgeTicket Ticket, ImmutableArray<PrunedKey> Keys) : PurgeRequest(Range, Ticket)
 {
     /// <summary>The maximum number of keys in a command.</summary>
@@ -87,6 +94,7 @@ public sealed record PurgePrune(RepairRange Range, PurgeTicket Ticket, Immutable
 /// <param name="Hash">The record's hash, the same on all owners.</param>
 /// <param name="Actors">The actors whose entries are removed, ascending.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PrunedKey(ulong Token, ulong Hash, ImmutableArray<VersionActor> Actors);
 
 /// <summary>
@@ -96,6 +104,7 @@ public sealed record PrunedKey(ulong Token, ulong Hash, ImmutableArray<VersionAc
 /// <param name="Range">The partition.</param>
 /// <param name="Ticket">The purge.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PurgeClose(RepairRange Range, PurgeTicket Ticket) : PurgeRequest(Range, Ticket)
 {
     /// <summary>The members that had no stray copies. Their marks from before this purge are no longer needed.</summary>
@@ -112,6 +121,7 @@ public sealed record PurgeClose(RepairRange Range, PurgeTicket Ticket) : PurgeRe
 /// <param name="Range">The whole token space, as one leaf.</param>
 /// <param name="RingEpoch">The epoch of the ring that the new member has joined.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PurgeNumbersQuery(RepairRange Range, long RingEpoch) : RepairRequest(Range);
 
 /// <summary>The member has raised its purge number durably.</summary>
@@ -119,6 +129,7 @@ public sealed record PurgeNumbersQuery(RepairRange Range, long RingEpoch) : Repa
 /// True if the member holds records of the partition without owning it. Such stray copies block the purge.
 /// </param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PurgeRaised(bool HoldsCopies) : ReplicaReply
 {
     /// <summary>The members to which the sender may have given records of the partition. They must raise the number too.</summary>
@@ -146,9 +157,11 @@ internal sealed record HoldingsReport(ImmutableArray<uint> Held) : ReplicaReply;
 /// <summary>The owner has purged or pruned records.</summary>
 /// <param name="Count">The number of records affected. Records that changed in the meantime are skipped.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PurgeRemoved(uint Count) : ReplicaReply;
 
 /// <summary>The purge numbers of all partitions.</summary>
 /// <param name="Encoded">The numbers, in the format in which nodes store them.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PurgeNumbers(ReadOnlyMemory<byte> Encoded) : ReplicaReply;

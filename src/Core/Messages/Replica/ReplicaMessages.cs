@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 
 namespace AkkaKv.Protocol;
 
 /// <summary>A request from one node to the replica on another. The response is a <see cref="ReplicaReply"/>.</summary>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record ReplicaRequest : IProtocolMessage
 {
     /// <summary>
@@ -19,6 +21,7 @@ public abstract record ReplicaRequest : IProtocolMessage
 /// <param name="Key">The key.</param>
 /// <param name="KnownHash">The hash of the coordinator's copy, so that an identical record is not sent back; 0 for none.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReplicaRead(ReadOnlyMemory<byte> Key, ulong KnownHash = 0) : ReplicaRequest
 {
     /// <summary>
@@ -44,6 +47,7 @@ public sealed record ReplicaRead(ReadOnlyMemory<byte> Key, ulong KnownHash = 0) 
 /// <param name="Key">The key.</param>
 /// <param name="Record">The record as encoded by the coordinator.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReplicaStore(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Record) : ReplicaRequest
 {
     /// <summary>
@@ -90,6 +94,7 @@ public sealed record ReplicaStore(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte>
 /// <param name="Target">The owner that the hint is for.</param>
 /// <param name="RecordHash">The hash of the record that the owner has acknowledged.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HintSettled(ReadOnlyMemory<byte> Key, ReplicaId Target, ulong RecordHash) : ReplicaRequest
 {
     internal override Token? RowToken => Token.Of(Key.Span);
@@ -102,6 +107,7 @@ public sealed record HintSettled(ReadOnlyMemory<byte> Key, ReplicaId Target, ulo
 /// <param name="Partitions">One bit for each partition of the sender's ring; partition 0 is the lowest bit of the first byte.</param>
 /// <param name="PartitionCount">The number of partitions in that ring.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HintReport(ReadOnlyMemory<byte> Partitions, int PartitionCount) : ReplicaRequest;
 
 /// <summary>
@@ -112,6 +118,7 @@ public sealed record HintReport(ReadOnlyMemory<byte> Partitions, int PartitionCo
 /// <param name="LimitRows">The maximum number of rows in the response, at least 1.</param>
 /// <param name="LimitBytes">The response ends with the row that reaches this size.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReplicaScan(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> Until, int LimitRows, int LimitBytes) : ReplicaRequest
 {
     /// <summary>
@@ -143,12 +150,14 @@ public sealed record ReplicaScan(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte>
 
 /// <summary>The response to a <see cref="ReplicaRequest"/>.</summary>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record ReplicaReply : IProtocolMessage;
 
 /// <summary>The replica's record of a key.</summary>
 /// <param name="Hash">The record's hash; 0 if the replica has none.</param>
 /// <param name="Record">The encoded record; empty if the replica has none or the coordinator already has it.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReplicaRecord(ulong Hash, ReadOnlyMemory<byte> Record) : ReplicaReply
 {
     /// <summary>The partition's purge number at the replica when it read.</summary>
@@ -157,6 +166,7 @@ public sealed record ReplicaRecord(ulong Hash, ReadOnlyMemory<byte> Record) : Re
 
 /// <summary>The replica has merged and synced the record, or has completed another kind of request.</summary>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReplicaStored : ReplicaReply
 {
     /// <summary>
@@ -173,12 +183,14 @@ public sealed record ReplicaStored : ReplicaReply
 /// <param name="RowKey">The token followed by the key.</param>
 /// <param name="Record">The encoded record.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReplicaRow(ReadOnlyMemory<byte> RowKey, ReadOnlyMemory<byte> Record);
 
 /// <summary>Rows of a range.</summary>
 /// <param name="Rows">The rows, in ascending order.</param>
 /// <param name="IsEnd">True if the range has no further rows.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReplicaRows(ImmutableArray<ReplicaRow> Rows, bool IsEnd) : ReplicaReply
 {
     /// <summary>
@@ -195,6 +207,7 @@ public sealed record ReplicaRows(ImmutableArray<ReplicaRow> Rows, bool IsEnd) : 
 
 /// <summary>Why a replica rejects a request. The numeric values are part of the wire format.</summary>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum RefusalReason
 {
     /// <summary>The replica's queue is full.</summary>
@@ -259,6 +272,7 @@ public enum RefusalReason
 /// <param name="Reason">The reason.</param>
 /// <param name="Detail">Additional detail for logs.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReplicaRefusal(RefusalReason Reason, string Detail) : ReplicaReply
 {
     /// <summary>The receiver's purge number, if it rejected an older one. The sender adopts it durably before it reads again.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Akka.Configuration;
 using Akka.Dispatch;
 using AkkaKv.Protocol;
@@ -12,6 +13,7 @@ namespace AkkaKv.Node;
 /// event loop stays the same.
 /// </remarks>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LoopExecutorConfigurator(Config config, IDispatcherPrerequisites prerequisites)
     : ExecutorServiceConfigurator(config, prerequisites)
 {
