@@ -38,7 +38,7 @@ internal static class CliApplication
         }
     }
 
-    private static RootCommand CreateRootCommand(Terminal terminal)
+    public static RootCommand CreateRootCommand(Terminal terminal)
     {
         var root = CreateCommands(terminal);
         root.Add(CompletionCommand.CreateResponse(terminal, root));
@@ -84,6 +84,7 @@ internal static class CliApplication
         TourCommand.Create(terminal),
         CompletionCommand.Create(terminal),
         HelpPages.CreateExitCodesTopic(),
+        HelpPages.CreateAllTopic(),
     };
 
     // Also called if the command line could not be parsed.

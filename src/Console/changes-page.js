@@ -1,6 +1,7 @@
 // The Changes page: stage a ring change, preview it, then commit it.
 
 import * as api from './api.js';
+import { showLosses } from './data-centers.js';
 import { confirmed, h, patch, announce, show } from './dom.js';
 import { EditForm } from './edit-form.js';
 import { bytes, count, duration, list, number } from './format.js';
@@ -43,6 +44,7 @@ export class ChangesPage {
   #form = new EditForm((kind, parameters) => this.#stage(kind, parameters), error => show(this.#error, error));
   #error = h('p', { class: 'bad', role: 'alert' });
   #survival = h('section', { hidden: true });
+  #losses = h('section', { 'aria-label': 'Data centers', hidden: true });
   #shares = h('section');
 
   constructor(parameters) {
@@ -54,6 +56,7 @@ export class ChangesPage {
           this.#moving,
           h('section', {}, h('h2', {}, 'Changes'), guarded(this.#staged, this.#form.element), this.#error),
           this.#survival,
+          this.#losses,
           this.#shares)));
     this.#load(api.plan).then(() => this.go(parameters));
   }
@@ -115,7 +118,7 @@ export class ChangesPage {
   }
 
   #draw() {
-    const { edits, waiting } = this.#plan;
+    const { dataCenterLosses, edits, waiting } = this.#plan;
     const isStaged = this.#isStaged;
     this.#drawRing();
     patch(this.#sentence, this.#describe());
@@ -126,6 +129,8 @@ export class ChangesPage {
     this.#showProgress();
     this.#survival.hidden = !isStaged;
     patch(this.#survival, isStaged && survival(this.#ring, downMembers(), near()));
+    this.#losses.hidden = !isStaged || !dataCenterLosses;
+    patch(this.#losses, dataCenterLosses && showLosses(dataCenterLosses));
     patch(this.#shares, shares(this.#ring));
   }
 

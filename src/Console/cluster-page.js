@@ -2,6 +2,7 @@
 
 import * as api from './api.js';
 import { chart, Scale } from './charts.js';
+import { showLosses } from './data-centers.js';
 import { h, icon, patch, announce, show } from './dom.js';
 import { showFeeds } from './feeds.js';
 import { showFindings } from './findings.js';
@@ -27,6 +28,7 @@ export class ClusterPage {
   #sentence = h('div');
   #charts = h('div', { class: 'charts' });
   #findings = h('section', { class: 'findings', 'aria-label': 'Findings' });
+  #losses = h('section', { 'aria-label': 'Data centers', hidden: true });
   #maintenance = h('dl', { class: 'maintenance' });
   #autoscaler = h('section', { 'aria-label': 'Autoscaler', hidden: true });
   #feeds = h('section', { class: 'rules', 'aria-label': 'Feeds', hidden: true });
@@ -52,6 +54,7 @@ export class ClusterPage {
         h('div', { class: 'right' },
           this.#findings,
           h('section', {}, this.#table.element),
+          this.#losses,
           h('section', { 'aria-label': 'Maintenance' }, this.#maintenance),
           this.#autoscaler,
           this.#rules,
@@ -76,6 +79,8 @@ export class ClusterPage {
     patch(this.#findings, showFindings(status));
     this.#findings.hidden = !this.#findings.hasChildNodes();
     this.#table.update(this.#simulated.replace(/^node /, ''));
+    this.#losses.hidden = !status.dataCenterLosses;
+    patch(this.#losses, status.dataCenterLosses && showLosses(status.dataCenterLosses));
     patch(this.#maintenance, maintenance(status).map(([name, fact]) => h('div', {}, h('dt', {}, name), h('dd', {}, fact))));
     this.#autoscaler.hidden = !status.autoscaler;
     patch(this.#autoscaler, status.autoscaler && autoscaler(status.autoscaler));

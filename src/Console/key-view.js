@@ -3,6 +3,7 @@
 
 import * as api from './api.js';
 import { elementTable, summaryFacts, summaryOf } from './collection.js';
+import { dataCenterLabel } from './data-centers.js';
 import { confirmed, h, patch, announce, show } from './dom.js';
 import { bytes, time } from './format.js';
 import { guardedWrite } from './guard.js';
@@ -395,9 +396,9 @@ function agreement(explained) {
 }
 
 /** A table row with one replica's state. */
-function replicaRow({ state, vector, reason }, ...name) {
+function replicaRow({ dataCenter, state, vector, reason }, ...name) {
   const [className, text] = state === 'held' ? ['mono', vector]
     : state === 'nothing' ? ['dim', 'no data']
     : ['bad', `no response${reason ? `: ${reason}` : ''}`];
-  return h('tr', {}, h('th', { scope: 'row' }, name), h('td', { class: className }, text));
+  return h('tr', {}, h('th', { scope: 'row' }, name, dataCenterLabel(dataCenter)), h('td', { class: className }, text));
 }

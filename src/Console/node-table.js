@@ -122,7 +122,7 @@ export class NodeTable {
     const requests = live.history.line(names, sum(load => load.reads + load.writes));
     const last = requests.at(-1)?.y ?? null;
     const p99 = live.history.line(names, greatest(load => load.p99)).at(-1)?.y ?? null;
-    const owned = members.reduce((total, { index }) => total + this.#owned.all[index], 0);
+    const owned = members.length === 1 ? this.#owned.all[members[0].index] : live.ring.ownedByAny(members);
     const waiting = names.reduce((total, name) => total + hintsFor(name, live.status).hints, 0);
     if (!this.#scales.has(scale)) this.#scales.set(scale, new Scale());
     return [
@@ -130,7 +130,7 @@ export class NodeTable {
       h('td', { class: 'roomy' }, line(requests, this.#scales.get(scale).fit(requests) * 1.4, 'spark')),
       h('td', { class: 'number' }, last === null ? '–' : number(last, last < 100 ? 1 : 0)),
       h('td', { class: 'number' }, p99 === null ? '–' : number(p99, 1)),
-      h('td', { class: 'number wide' }, `${number(100 * owned / this.#owned.copies, 1)} %`),
+      h('td', { class: 'number wide' }, `${number(100 * owned / live.ring.partitions, 1)} %`),
       h('td', { class: `number roomy ${waiting === 0 ? 'dim' : ''}` }, number(waiting)),
     ];
   }

@@ -1,12 +1,13 @@
-// The Nodes page: each member's version, uptime, CPU, memory and certificates.
+// The Nodes page: each member's data center, version, uptime, CPU, memory and certificates.
 
+import { hasDataCenters } from './data-centers.js';
 import { h, patch } from './dom.js';
 import { byName, bytes, count, duration, list, number } from './format.js';
 import { live } from './live.js';
 import { linkTo } from './routes.js';
 
 const MISSING = '–';
-const COLUMNS = [['Node'], ['Version'], ['Uptime', 'number'], ['CPUs in use', 'number'], ['Memory', 'number']];
+const PROCESS_COLUMNS = [['Version'], ['Uptime', 'number'], ['CPUs in use', 'number'], ['Memory', 'number']];
 
 export class NodesPage {
   element = h('div', { class: 'nodes' });
@@ -18,10 +19,13 @@ export class NodesPage {
   go() {}
 
   update() {
-    const members = live.status.members.toSorted((one, other) => byName(one.name, other.name));
+    const isSpread = hasDataCenters(live.status.members);
+    const members = live.status.members.toSorted((one, other) =>
+      (isSpread && byName(one.dataCenter, other.dataCenter)) || byName(one.name, other.name));
     const hasTls = members.some(member => certificatesOf(member).length > 0);
     const up = members.filter(({ state }) => state === 'up').length;
-    const columns = hasTls ? [...COLUMNS, ['Certificate expires', 'number']] : COLUMNS;
+    const reported = hasTls ? [...PROCESS_COLUMNS, ['Certificate expires', 'number']] : PROCESS_COLUMNS;
+    const columns = [['Node'], ...isSpread ? [['Data center']] : [], ...reported];
     patch(this.element,
       h('header', { class: 'verdict' }, h('div', {},
         h('h1', {}, up === members.length ? `${count(up, 'node')} up` : `${number(up)} of ${count(members.length, 'node')} up`),
@@ -30,9 +34,10 @@ export class NodesPage {
         h('thead', {}, h('tr', {}, columns.map(([title, className]) => h('th', { scope: 'col', class: className }, title)))),
         h('tbody', {}, members.map(member => h('tr', {},
           h('th', { scope: 'row' }, h('a', { href: linkTo('cluster', { node: member.name }) }, member.name)),
+          isSpread && h('td', {}, member.dataCenter),
           member.figures?.process
             ? [processCells(member.figures.process), hasTls && expiryCell(member)]
-            : h('td', { class: member.state === 'up' ? 'dim' : 'bad', colspan: columns.length - 1 }, whyMissing(member))))))),
+            : h('td', { class: member.state === 'up' ? 'dim' : 'bad', colspan: reported.length }, whyMissing(member))))))),
       h('p', { class: 'dim after' }, 'CPU and memory cover the whole process. Resident memory is compared with the memory budget.'));
   }
 }

@@ -1,5 +1,6 @@
 // Pages shown when the cluster status is unavailable: access denied, no ring yet, or no response.
 
+import { dataCenterLabel, hasDataCenters } from './data-centers.js';
 import { h, icon, patch } from './dom.js';
 import { live } from './live.js';
 
@@ -32,8 +33,10 @@ export function formingPage() {
       h('p', { class: 'dim' },
         'Check ', settings[0], ' and ', settings[1], ' on every node. ',
         'Each node must be reachable from all the others at the address it advertises.')));
-  const fill = () => patch(members, (live.status.members ?? []).map(({ name, address }) =>
-    h('tr', {}, h('th', { scope: 'row' }, name), h('td', { class: 'mono' }, address.replace(/^.*@/, '')))));
+  const fill = () => patch(members, (live.status.members ?? []).map(({ name, address, dataCenter }) =>
+    h('tr', {},
+      h('th', { scope: 'row' }, name, hasDataCenters(live.status.members) && dataCenterLabel(dataCenter)),
+      h('td', { class: 'mono' }, address.replace(/^.*@/, '')))));
   fill();
   return {
     element,

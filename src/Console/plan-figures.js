@@ -1,5 +1,6 @@
 // The effect of a ring change: fault tolerance, each node's ownership before and after, and the progress of its moves.
 
+import { dataCenterLabel, hasDataCenters } from './data-centers.js';
 import { h, svg } from './dom.js';
 import { bytes, count, duration, number } from './format.js';
 import { rackOf } from './ring.js';
@@ -80,6 +81,7 @@ export function shares(ring) {
   const [before, after] = [ring.before, ring.after].map(lists => ring.owned(lists).all);
   const most = Math.max(...before, ...after);
   const shown = ring.present.filter(({ index }) => !ring.isMoving || ring.present.length <= FEW || before[index] !== after[index]);
+  const isSpread = hasDataCenters(ring.present);
   const column = text => h('th', { scope: 'col', class: 'number' }, text);
   const figure = (text, className = '') => h('td', { class: `number ${className}` }, text);
   const bar = (owned, y, className) => svg('rect', { class: className, y, width: 100 * owned / most, height: 5 });
@@ -94,7 +96,7 @@ export function shares(ring) {
         const [was, is] = [before[member.index], after[member.index]];
         const hue = `hue${ring.hueOf(member)}`;
         return h('tr', {},
-          h('th', { scope: 'row' }, h('i', { class: `dot ${hue}` }), member.name),
+          h('th', { scope: 'row' }, h('i', { class: `dot ${hue}` }), member.name, isSpread && dataCenterLabel(member.dataCenter)),
           h('td', { class: 'roomy' },
             svg('svg', { class: `bars ${hue}`, viewBox: '0 0 100 12', preserveAspectRatio: 'none', 'aria-hidden': 'true' },
               ring.isMoving && bar(was, 0, 'was'), bar(is, ring.isMoving ? 7 : 3))),

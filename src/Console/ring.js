@@ -66,7 +66,14 @@ export class Ring {
       for (const owner of owners) all[owner]++;
     }
 
-    return { all, first, copies: all.reduce((sum, owned) => sum + owned, 0) };
+    return { all, first };
+  }
+
+  /** Counts the partitions of which at least one of these members has a replica. */
+  ownedByAny(members) {
+    const isIncluded = new Uint8Array(this.members.length);
+    for (const { index } of members) isIncluded[index] = 1;
+    return this.readers.reduce((sum, owners) => sum + (owners.some(owner => isIncluded[owner]) ? 1 : 0), 0);
   }
 
   /**

@@ -237,6 +237,25 @@ public sealed class ConsoleTests(ConsoleInBrowser browser)
     }
 
     [BrowserFact]
+    public async Task Data_centers_should_be_shown_with_the_effect_of_their_loss()
+    {
+        await using var page = await browser.OpenAsync(Cluster[0], "cluster", prepare: tab => tab.RouteAsync("**/cluster/status*", async route =>
+        {
+            var status = System.Text.Json.Nodes.JsonNode.Parse(await (await route.FetchAsync()).TextAsync())!;
+            foreach (var member in status["members"]!.AsArray()) member!["dataCenter"] = (string?)member["name"] == "n1" ? "west" : "east";
+            status["dataCenterLosses"] = System.Text.Json.Nodes.JsonNode.Parse("""[{"name":"east","stopsStrongKeys":true},{"name":"<b>west"}]""");
+            await route.FulfillAsync(new RouteFulfillOptions { ContentType = "application/json", Body = status.ToJsonString() });
+        }));
+        await ConsolePage.SeesAsync(page.Tab.GetByLabel("Data centers"), "Losing east stops strong keys.Losing only <b>west leaves all keys");
+        // Each of the three nodes has a replica of every key.
+        await Assertions.Expect(page.Text("100.0 %")).ToHaveCountAsync(3);
+
+        await page.Tab.GetByRole(AriaRole.Link, new PageGetByRoleOptions { Name = "Nodes", Exact = true }).ClickAsync();
+        await Assertions.Expect(page.Tab.Locator(".nodes tbody tr")).ToContainTextAsync(["n2east", "n3east", "n1west"]);
+        await page.Tab.UnrouteAllAsync(new PageUnrouteAllOptions { Behavior = UnrouteBehavior.IgnoreErrors });
+    }
+
+    [BrowserFact]
     public async Task Cluster_page_should_show_the_decision_of_an_autoscaler_on_another_node()
     {
         var status = Cluster[0].Running.Parts.Autoscaler;

@@ -6,7 +6,11 @@ namespace AkkaKv.Cli;
 /// <summary><c>akkakv cert</c>: creates and renews the certificates of a cluster. It works on local files only.</summary>
 internal static class CertCommand
 {
-    public static Command Create(Terminal terminal) => new("cert", "Create and renew TLS certificates.")
+    private const string Description =
+        "Create and renew TLS certificates. Only the current user can read files with a private key. Each file is replaced atomically, so "
+        + "you can repeat an interrupted command.";
+
+    public static Command Create(Terminal terminal) => new("cert", Description)
     {
         CreateAuthorities(terminal),
         CreateNode(terminal),

@@ -13,13 +13,15 @@ internal static class ClusterCommand
 {
     public static Command Create(Terminal terminal)
     {
-        var command = new Command("cluster", "Manage membership, the ring and consistency rules.")
+        var command = new Command("cluster", "Change the members, rules, feeds and indexes. Changes are staged until you commit.")
         {
             List(terminal),
             Show(
-                terminal, "status", "Show the Akka status of the responding node.",
+                terminal, "status", "Show one node's Akka.Cluster state.", "For the health of the cluster, run `akkakv status`.",
                 cluster => cluster.Members.Where(member => member.Address == cluster.Self).Select(Line)),
-            Show(terminal, "leader", "Print the address of the Akka leader.", response => [response.Leader ?? ""]),
+            Show(
+                terminal, "leader", "Print the node that admits Akka.Cluster members.",
+                "It has no special role for keys: every node serves reads and writes.", response => [response.Leader ?? ""]),
             Submit(
                 terminal, "down", "Down an Akka member. Use this if it is permanently lost or blocks joins. It keeps its partitions.",
                 isAddressRequired: true),
@@ -37,10 +39,10 @@ internal static class ClusterCommand
     private static string Line(string address, IEnumerable<string> roles, string status, bool isUnreachable, string? appVersion) =>
         $"{address} | [{string.Join(", ", roles)}] | {status} | {(isUnreachable ? "unreachable" : "")} | {appVersion}";
 
-    /// <summary>Lists the members as pbm does, plus a column with the node name that other commands take.</summary>
+    /// <summary>Lists the members as pbm does, plus the node name that other commands take, and its data center.</summary>
     private static Command List(Terminal terminal)
     {
-        var command = new Command("show", "List the Akka cluster members.");
+        var command = new Command("show", "List the Akka.Cluster members.");
         var client = new ClientOptions(command, TimeSpan.FromSeconds(10), "How long to wait for each server");
         command.SetAction(async (parsed, cancellationToken) =>
         {
@@ -52,8 +54,10 @@ internal static class ClusterCommand
                 : await connection.TryEachServerAsync(KvRequest.Status(), client.TimeoutOf(parsed), cancellationToken);
             client.Show(parsed, terminal, response, _ =>
             {
-                var names = AdminQuery.Read<ClusterStatus>(status!).Members
-                    .ToLookup(member => member.Address, member => " | " + member.Name);
+                var nodes = AdminQuery.Read<ClusterStatus>(status!).Members;
+                var hasDataCenters = nodes.DistinctBy(node => node.DataCenter).Count() > 1;
+                var names = nodes.ToLookup(
+                    node => node.Address, node => $" | {node.Name}{(hasDataCenters ? $" | {node.DataCenter}" : "")}");
                 var members = AdminQuery.Read<AkkaClusterResponse>(response).Members;
                 foreach (var member in members) terminal.WriteLine(Line(member) + names[member.Address].FirstOrDefault());
                 terminal.WriteLine(string.Create(CultureInfo.InvariantCulture, $"Count: {members.Count} nodes"));
@@ -63,12 +67,16 @@ internal static class ClusterCommand
         return command;
     }
 
-    private static Command Show(Terminal terminal, string name, string description, Func<AkkaClusterResponse, IEnumerable<string>> lines) =>
-        AdminQuery.Of<AkkaClusterResponse>(new Command(name, description), terminal, _ => KvRequest.Admin("akka"), (_, cluster, _) =>
-        {
-            foreach (var line in lines(cluster))
-                terminal.WriteLine(line);
-        });
+    /// <summary>These commands sound more general than they are, so a person at a terminal also gets the remark.</summary>
+    private static Command Show(
+        Terminal terminal, string name, string summary, string remark, Func<AkkaClusterResponse, IEnumerable<string>> lines) =>
+        AdminQuery.Of<AkkaClusterResponse>(
+            new Command(name, $"{summary} {remark}"), terminal, _ => KvRequest.Admin("akka"), (parsed, cluster, _) =>
+            {
+                foreach (var line in lines(cluster))
+                    terminal.WriteLine(line);
+                if (terminal.OutputIsTerminal) terminal.Error.WriteLine(new CommandText(terminal.Program, parsed).Complete(remark));
+            });
 
     private static Command Submit(Terminal terminal, string name, string description, bool? isAddressRequired)
     {

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using AkkaKv.Node;
+using AkkaKv.Protocol;
 
 namespace AkkaKv.Cli;
 
@@ -13,7 +14,8 @@ namespace AkkaKv.Cli;
 internal static class CommitCommand
 {
     private const string Description =
-        "Apply the staged changes. Waits up to --timeout for new rules to take effect. Partition moves continue in the background.";
+        "Apply the staged changes. This needs a majority of the members. Waits up to --timeout for new rules to take effect. Partition "
+        + "moves continue in the background, unless you add --wait.";
 
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
@@ -23,22 +25,44 @@ internal static class CommitCommand
         var noWait = new Option<bool>("--no-wait") { Description = "Do not wait for rules to take effect" };
         var strict = new Option<bool>("--strict") { Description = "Exit with 1 if a committed rule is not yet in effect" };
         var command = new Command("commit", Description) { noWait, strict };
+        var wait = new MoveWaitOptions(command);
         var client = new ClientOptions(command, RequestTimeout, "How long to wait for the commit, and then for rules");
         command.SetAction(async (parsed, cancellationToken) =>
         {
+            var waitsForMoves = wait.IsRequested(parsed);
+            if (waitsForMoves && parsed.GetValue(noWait)) throw CliException.Usage("--no-wait excludes --wait and --wait-timeout.");
             using var connection = client.Connect(parsed, terminal);
             var request = new KvRequest { Method = HttpMethod.Post, Target = "/cluster/commit", AttemptLimit = RequestTimeout };
             var response = await connection.TryEachServerAsync(request, client.TimeoutOf(parsed), cancellationToken);
             if (!response.IsSuccess) throw AdminQuery.Refusal(response);
             var commit = AdminQuery.Read<CommitResponse>(response);
             var isJson = client.IsJson(parsed);
-            if (!isJson)
-                terminal.WriteLine(string.Create(CultureInfo.InvariantCulture, $"ring epoch: {commit.RingEpoch}\nmoves: {commit.Moves}"));
+            var commands = new CommandText(terminal.Program, parsed);
+            if (!isJson) terminal.WriteLine(Describe(commit));
+            if (waitsForMoves)
+            {
+                try
+                {
+                    await wait.Create(parsed, terminal, client, connection).RunAsync(commit.RingEpoch, cancellationToken);
+                }
+                catch (CliException) when (isJson)
+                {
+                    // The result tells a script that only the wait has failed.
+                    WriteJson(response, commit.PendingRules, terminal);
+                    throw;
+                }
+
+                if (!isJson) terminal.WriteLine(MoveWait.Finished);
+            }
+            else if (!isJson && commit.Moves > 0)
+            {
+                terminal.Error.WriteLine(commands.Complete("Run `akkakv cluster moves --wait` to follow them."));
+            }
 
             var pending = commit.PendingRules;
             string? reason = null;
             // Rules advance only between the steps of moves, which can take hours.
-            if (pending.Count > 0 && commit.Moves == 0 && !parsed.GetValue(noWait))
+            if (pending.Count > 0 && (commit.Moves == 0 || waitsForMoves) && !parsed.GetValue(noWait))
             {
                 if (!isJson) terminal.Error.WriteLine("Waiting for rules to take effect...");
                 var timeout = client.TimeoutOf(parsed);
@@ -46,11 +70,15 @@ internal static class CommitCommand
             }
 
             if (isJson) WriteJson(response, pending, terminal);
-            else ReportRules(commit, pending, reason, new CommandText(terminal.Program, parsed), terminal);
+            else ReportRules(commit, pending, reason, commands, terminal);
             return (int)(pending.Count > 0 && parsed.GetValue(strict) ? ExitCode.Failed : ExitCode.Success);
         });
         return command;
     }
+
+    private static string Describe(CommitResponse commit) =>
+        string.Create(CultureInfo.InvariantCulture, $"Committed as ring epoch {commit.RingEpoch}.")
+        + (commit.Moves > 0 ? $" Moving {Phrases.Count(commit.Moves, "partition replica")}." : "");
 
     /// <summary>Returns the prefixes that are still pending when the wait ends, and why.</summary>
     private static async Task<(IReadOnlyList<string> Pending, string? Reason)> WaitForRulesAsync(

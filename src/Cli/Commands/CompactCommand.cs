@@ -16,7 +16,10 @@ internal static class CompactCommand
 
     public static Command Create(Terminal terminal)
     {
-        var command = new Command("compact", "Free disk space now. Purges deleted and expired keys, then compacts every node.");
+        var command = new Command(
+            "compact",
+            "Free disk space now. Purges deleted and expired keys, then compacts every node. Waits for the result, and exits with 1 if "
+            + "the purge was blocked or a node was not compacted.");
         var action = new Argument<string>("action")
         {
             Description = "start, or show the latest run",
@@ -110,10 +113,8 @@ internal static class CompactCommand
             return;
         }
 
-        var table = new Table().Border(TableBorder.Rounded);
-        table.AddColumns("Node", "State", "Partitions", "Purged", "Unpurged", "Before", "Now");
-        foreach (var column in table.Columns.Skip(2))
-            column.RightAligned();
+        string[] numbers = ["Partitions", "Purged", "Unpurged", "Before", "Now"];
+        var table = new NodeTable([new("Node"), new("State"), .. numbers.Select(NodeTable.Number)]);
         foreach (var member in progress.Members)
         {
             string[] figures =
@@ -122,10 +123,12 @@ internal static class CompactCommand
                 member.Remaining is { } remaining ? Text($"{remaining:N0}") : "-",
                 Units.Bytes(member.TableBytesBefore), Units.Bytes(member.TableBytes),
             ];
-            table.AddRow([Markup.Escape(member.Name), Markup.Escape(member.State), .. figures.Select(text => member.Run > 0 ? text : "-")]);
+            table.Add(
+                member.DataCenter,
+                [Markup.Escape(member.Name), Markup.Escape(member.State), .. figures.Select(text => member.Run > 0 ? text : "-")]);
         }
 
-        console.Write(table);
+        console.Write(table.ToTable());
         var (before, after) = (started.Sum(member => member.TableBytesBefore), started.Sum(member => member.TableBytes));
         console.WriteLine(progress.IsRunning
             ? "The compaction is running. Follow it with 'akkakv compact show'."

@@ -6,15 +6,20 @@ internal static class DeleteCommand
 {
     private const string Description =
         "Delete keys by name or by prefix. Missing keys are ignored. Without --context, all siblings are deleted. --prefix and --all show "
-        + "the keys and ask for confirmation. They keep held locks, and keys that are written after they were listed.";
+        + "the keys and ask for confirmation. They keep held locks, and keys that are written after they were listed. "
+        + "Such a deletion is not atomic, can be repeated, and exits with 1 if it kept a changed key. With --json, it prints the counts "
+        + "'deleted', 'changed' and 'locks'.";
 
     public static Command Create(Terminal terminal)
     {
         var command = new Command("delete", Description);
         var key = new KeyArgument(command, takesSeveral: true, isOptional: true);
-        var prefix = new Option<string?>("--prefix") { Description = "Delete all keys with this prefix", HelpName = "TEXT" };
+        var prefix = new Option<string?>("--prefix") { Description = "Delete all keys with this non-empty prefix", HelpName = "TEXT" };
         var all = new Option<bool>("--all") { Description = "Delete all keys in the cluster" };
-        var yes = new Option<bool>("--yes", "-y") { Description = "Do not ask for confirmation of --prefix or --all" };
+        var yes = new Option<bool>("--yes", "-y")
+        {
+            Description = "Do not ask for confirmation of --prefix or --all; required if standard input is not a terminal",
+        };
         var quorum = QuorumOption.Create("--w", "-w", "Replicas that must have synced the delete to disk");
         command.Add(prefix);
         command.Add(all);

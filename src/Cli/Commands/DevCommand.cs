@@ -7,7 +7,8 @@ internal static class DevCommand
 {
     private const string Description =
         "Run a local development cluster. Stop it with Ctrl-C. Data is kept between runs; raise --nodes to add nodes. "
-        + "With --json, print one event per line.";
+        + "Later runs keep the data centers and the Redis ports. If a node has left the cluster, it prints the commands that add it back. "
+        + "With --json, the 'ready' event has the redis-cli command in 'redisCli', and each node's Redis URL in 'redis'.";
 
     public static Command Create(Terminal terminal)
     {
@@ -19,7 +20,11 @@ internal static class DevCommand
             HelpName = "DIR",
             DefaultValueFactory = _ => "akkakv-data",
         };
-        var temporary = new Option<bool>("--temporary") { Description = "Use a new directory, and delete it when the cluster stops" };
+        var temporary = new Option<bool>("--temporary")
+        {
+            Description = "Use a new directory, and delete it when the cluster stops, unless an error refers to a log in it. After a kill, "
+                + "the next such run deletes it",
+        };
         var processes = new Option<bool>("--processes") { Description = "Run each node in its own operating system process" };
         var restart = new Option<bool>("--restart") { Description = "Restart a node one second after it exits" };
         var httpPort = IntegerOption.Create("--http-port", "First HTTP port (one per node)", 1, DevPlan.PortLimit, 8081);
@@ -42,7 +47,7 @@ internal static class DevCommand
         };
         var settings = new Option<string[]>("--set")
         {
-            Description = "Override a setting on every node, as in --set akkakv.log-level=debug; repeatable",
+            Description = "Override a setting on every node, as in akkakv.log-level=debug; repeatable",
             HelpName = "KEY=VALUE",
         };
         var json = new Option<bool>("--json") { Description = "Print events as JSON, one per line" };

@@ -10,7 +10,8 @@ internal static class ExplainCommand
 {
     public static Command Create(Terminal terminal)
     {
-        var command = new Command("explain", "Show what each replica stores for a key. Does not trigger read repair.");
+        var command = new Command(
+            "explain", "Show what each replica stores for a key. Includes its vote on a strong key, and triggers no read repair.");
         var key = new KeyArgument(command);
         return AdminQuery.Of<ExplainResponse>(
             command, terminal, parsed => KvRequest.Explain(key.Read(parsed)),
@@ -35,12 +36,11 @@ internal static class ExplainCommand
         console.MarkupLineInterpolated(
             $"[bold]{shown}[/]: token {response.Token}, partition {response.Partition} of ring epoch {response.RingEpoch}");
         console.MarkupLine(Summary(response));
-        var table = new Table().Border(TableBorder.Rounded);
-        table.AddColumns("Replica", "Role", "Holds", "Bytes", "Vector", "Versions");
-        table.Columns[3].RightAligned();
+        var table = new NodeTable(new("Replica"), new("Role"), new("Holds"), NodeTable.Number("Bytes"), new("Vector"), new("Versions"));
         foreach (var replica in response.Replicas)
         {
-            table.AddRow(
+            table.Add(
+                replica.DataCenter,
                 Markup.Escape(replica.Name),
                 Markup.Escape(replica.Role),
                 Holds(replica),
@@ -49,7 +49,7 @@ internal static class ExplainCommand
                 Markup.Escape(replica.Reason ?? string.Join('\n', (replica.Siblings ?? []).Select(Version))));
         }
 
-        console.Write(table);
+        console.Write(table.ToTable());
         foreach (var replica in response.Replicas)
         {
             if (replica.Intent is { } intent)

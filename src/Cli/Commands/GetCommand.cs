@@ -6,7 +6,8 @@ internal static class GetCommand
 {
     private const string Description =
         "Read one or more values. A single value is not escaped when redirected, and text gets a trailing newline if it has none. With "
-        + "several keys, each line has the key, a tab and the value, escaped as in list. If a key has siblings, all of them are shown.";
+        + "several keys, each line has the key, a tab and the value, escaped as in list. If a key has siblings, all of them are shown. "
+        + "For a Redis collection, it prints a summary. If the key is missing, the JSON error has its context.";
 
     public static Command Create(Terminal terminal)
     {

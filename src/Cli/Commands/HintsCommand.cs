@@ -22,13 +22,12 @@ internal static class HintsCommand
             return;
         }
 
-        var table = new Table().Border(TableBorder.Rounded);
-        table.AddColumns("For", "Hints", "Bytes", "Ranges", "Oldest");
-        foreach (var column in new[] { 1, 2, 3, 4 })
-            table.Columns[column].RightAligned();
+        var table = new NodeTable(
+            new("For"), NodeTable.Number("Hints"), NodeTable.Number("Bytes"), NodeTable.Number("Ranges"), NodeTable.Number("Oldest"));
         foreach (var target in response.Targets)
         {
-            table.AddRow(
+            table.Add(
+                target.DataCenter,
                 Markup.Escape(target.Name),
                 target.Hints.ToString("N0", CultureInfo.InvariantCulture),
                 Units.Bytes(target.Bytes),
@@ -37,7 +36,7 @@ internal static class HintsCommand
         }
 
         console.MarkupLineInterpolated($"{response.Node} has pending hints:");
-        console.Write(table);
+        console.Write(table.ToTable());
         foreach (var target in response.Targets.Where(target => target.Withheld > 0))
         {
             console.MarkupLineInterpolated(

@@ -10,9 +10,13 @@ namespace AkkaKv.Cli;
 /// <summary>Prints the contents of a storage file, one entry per line.</summary>
 internal static class InspectCommand
 {
+    private const string Description =
+        "Dump a storage file. Reads a commit log, an SSTable, a manifest or CURRENT, even while it is in use. Stops at the first "
+        + "corruption, and exits with 1.";
+
     public static Command Create(Terminal terminal)
     {
-        var command = new Command("inspect", "Dump a storage file. Reads a commit log, an SSTable, a manifest or CURRENT.");
+        var command = new Command("inspect", Description);
         var file = new Argument<string>("FILE") { Description = "The file; its name determines its type" };
         var rows = new Option<bool>("--rows") { Description = "Also show the rows in each batch or block" };
         var json = new Option<bool>("--json") { Description = "Print one JSON object per line" };

@@ -10,14 +10,20 @@ internal static class ListCommand
 
     private const string Description =
         "List keys by prefix, range or indexed field. Prints one key per line, in byte order, or with --index in the order of the field. "
-        + "While the nodes' key indexes are unavailable, it prints a warning and lists the keys unsorted.";
+        + "While the nodes' key indexes are unavailable, it prints a warning and lists the keys unsorted. "
+        + "--from, --until, -r and `akkakv delete --prefix` then fail with exit code 5, as does --index while its index is not ready or a "
+        + "partition lacks its quorum.";
 
     public static Command Create(Terminal terminal)
     {
         var command = new Command("list", Description);
         var prefix = new Argument<string?>("PREFIX") { Description = "Key prefix [default: all keys]", Arity = ArgumentArity.ZeroOrOne };
-        var from = new Option<string?>("--from") { Description = "Start at this key, or this value of the field", HelpName = "KEY" };
-        var until = new Option<string?>("--until") { Description = "Stop before this key, or this value of the field", HelpName = "KEY" };
+        var from = new Option<string?>("--from") { Description = "Start at this whole key, or this value of the field", HelpName = "KEY" };
+        var until = new Option<string?>("--until")
+        {
+            Description = "Stop before this whole key, or this value of the field",
+            HelpName = "KEY",
+        };
         var index = new Option<string?>("--index") { Description = "Find keys by the field that this index covers", HelpName = "NAME" };
         var equalTo = new Option<string?>("--equals")
         {

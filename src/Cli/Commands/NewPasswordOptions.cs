@@ -8,7 +8,7 @@ internal sealed class NewPasswordOptions
 {
     private readonly Option<string?> _file = new("--password-file")
     {
-        Description = "File that contains the new password [default: a prompt, or standard input]",
+        Description = "File that contains the new password; a final line break is ignored [default: a prompt, or standard input]",
         HelpName = "FILE",
     };
 

@@ -10,7 +10,7 @@ internal static class PutCommand
 
     private const string Description =
         "Store a value. Without --context, it replaces all siblings. With --context, it replaces only the versions that were read, and "
-        + "later writes become siblings. Put -- before a VALUE that looks like an option: akkakv put name -- --draft";
+        + "later writes become siblings. Put -- before a VALUE that looks like an option: `akkakv put name -- --draft`";
 
     public static Command Create(Terminal terminal)
     {

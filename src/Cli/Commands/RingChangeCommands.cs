@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using System.Text.Json;
 using AkkaKv.Node;
 using Spectre.Console;
@@ -33,12 +32,14 @@ internal static class RingChangeCommands
         Simple(terminal, "rules", "List the consistency rules.", HttpMethod.Get, "/cluster/rules"),
         Feed(terminal),
         Index(terminal),
-        Simple(terminal, "plan", "Show the staged changes and their effect.", HttpMethod.Get, "/cluster/plan"),
-        Simple(terminal, "clear", "Discard the staged changes.", HttpMethod.Post, "/cluster/plan:clear"),
+        WithPlan(
+            terminal, new Command("plan", "Show the staged changes and their full effect."), _ => (HttpMethod.Get, "/cluster/plan"),
+            PlanView.PrintAll),
+        Staging(terminal, new Command("clear", "Discard the staged changes."), _ => "/cluster/plan:clear"),
         CommitCommand.Create(terminal),
-        Simple(terminal, "moves", "Show the progress of moves and their time left.", HttpMethod.Get, "/cluster/moves"),
-        Simple(terminal, "pause", "Pause a node's partition moves.", HttpMethod.Post, "/cluster/moves:pause"),
-        Simple(terminal, "resume", "Resume a node's partition moves.", HttpMethod.Post, "/cluster/moves:resume"),
+        MovesCommand.Create(terminal),
+        MoveControl(terminal, "pause", "Pause a node's partition moves."),
+        MoveControl(terminal, "resume", "Resume a node's partition moves."),
         Simple(
             terminal, "cancel", "Cancel unfinished partition moves. The old owners keep the data.",
             HttpMethod.Post, "/cluster/moves:cancel"),
@@ -74,23 +75,23 @@ internal static class RingChangeCommands
             command.Add(argument);
         }
 
-        return WithRequest(terminal, command, parsed => (HttpMethod.Post, $"/cluster/plan:{name}?" + string.Join(
-            '&', arguments.Select(argument => $"{argument.Name}={Uri.EscapeDataString(parsed.GetRequiredValue(argument))}"))));
+        return Staging(terminal, command, parsed => $"/cluster/plan:{name}?" + string.Join(
+            '&', arguments.Select(argument => $"{argument.Name}={Uri.EscapeDataString(parsed.GetRequiredValue(argument))}")));
     }
 
     private static Command Replace(Terminal terminal)
     {
         var command = new Command("replace", "Stage replacing a member with a waiting node.");
         var node = new Argument<string>("node") { Description = "The member to replace" };
-        var with = new Argument<string>("with") { Description = "The waiting node" };
+        var with = new Argument<string>("with") { Description = "The waiting node that takes its place" };
         var lost = new Option<bool>("--lost") { Description = "The member and its data are permanently lost" };
         command.Add(node);
         command.Add(with);
         command.Add(lost);
-        return WithRequest(terminal, command, parsed => (HttpMethod.Post,
+        return Staging(terminal, command, parsed =>
             $"/cluster/plan:replace?node={Uri.EscapeDataString(parsed.GetRequiredValue(node))}"
             + $"&with={Uri.EscapeDataString(parsed.GetRequiredValue(with))}"
-            + (parsed.GetValue(lost) ? "&lost=true" : "")));
+            + (parsed.GetValue(lost) ? "&lost=true" : ""));
     }
 
     private static Command Feed(Terminal terminal)
@@ -102,8 +103,8 @@ internal static class RingChangeCommands
         command.Add(prefix);
         command.Add(retention);
         command.Add(size);
-        return WithRequest(terminal, command, parsed => (HttpMethod.Post, "/cluster/plan:feed?"
-            + FeedText.QueryOf(parsed.GetRequiredValue(prefix), parsed.GetRequiredValue(retention), parsed.GetValue(size))));
+        return Staging(terminal, command, parsed => "/cluster/plan:feed?"
+            + FeedText.QueryOf(parsed.GetRequiredValue(prefix), parsed.GetRequiredValue(retention), parsed.GetValue(size)));
     }
 
     private static Command Index(Terminal terminal)
@@ -115,8 +116,8 @@ internal static class RingChangeCommands
         command.Add(name);
         command.Add(prefix);
         command.Add(path);
-        return WithRequest(terminal, command, parsed => (HttpMethod.Post, "/cluster/plan:index?"
-            + IndexText.QueryOf(parsed.GetRequiredValue(name), parsed.GetRequiredValue(prefix), parsed.GetValue(path))));
+        return Staging(terminal, command, parsed => "/cluster/plan:index?"
+            + IndexText.QueryOf(parsed.GetRequiredValue(name), parsed.GetRequiredValue(prefix), parsed.GetValue(path)));
     }
 
     private static Command Replicas(Terminal terminal)
@@ -126,9 +127,9 @@ internal static class RingChangeCommands
             "Stage a new replication factor. Set it for all data centers (3) or for each (east=3 west=2). W and R are adjusted.");
         var counts = new Argument<string[]>("count") { Description = "COUNT or DATACENTER=COUNT", Arity = ArgumentArity.OneOrMore };
         command.Add(counts);
-        return WithRequest(terminal, command, parsed => (HttpMethod.Post,
+        return Staging(terminal, command, parsed =>
             "/cluster/plan:replicas?"
-            + string.Join('&', parsed.GetRequiredValue(counts).Select(count => $"count={Uri.EscapeDataString(count)}"))));
+            + string.Join('&', parsed.GetRequiredValue(counts).Select(count => $"count={Uri.EscapeDataString(count)}")));
     }
 
     private static Command Move(Terminal terminal)
@@ -140,10 +141,10 @@ internal static class RingChangeCommands
         command.Add(node);
         command.Add(rack);
         command.Add(dataCenter);
-        return WithRequest(terminal, command, parsed => (HttpMethod.Post,
+        return Staging(terminal, command, parsed =>
             $"/cluster/plan:move?node={Uri.EscapeDataString(parsed.GetRequiredValue(node))}"
             + (parsed.GetValue(rack) is { } name ? $"&rack={Uri.EscapeDataString(name)}" : "")
-            + (parsed.GetValue(dataCenter) is { } place ? $"&dataCenter={Uri.EscapeDataString(place)}" : "")));
+            + (parsed.GetValue(dataCenter) is { } place ? $"&dataCenter={Uri.EscapeDataString(place)}" : ""));
     }
 
     private static Command Autoscale(Terminal terminal)
@@ -182,8 +183,33 @@ internal static class RingChangeCommands
             : $"lost={string.Join(',', (parsed.GetValue(lost) ?? []).Select(Uri.EscapeDataString))}";
     }
 
+    /// <summary>Changes are staged on a single node: the first server that accepts the request.</summary>
+    private static Command Staging(Terminal terminal, Command command, Func<ParseResult, string> target) =>
+        WithPlan(terminal, command, parsed => (HttpMethod.Post, target(parsed)), PlanView.PrintChanges);
+
+    private static Command WithPlan(
+        Terminal terminal, Command command, Func<ParseResult, (HttpMethod, string)> request, Action<PlanResponse, IAnsiConsole> print) =>
+        Define(terminal, command, request, (response, console) =>
+        {
+            var plan = AdminQuery.Read<PlanResponse>(response);
+            print(plan, console);
+            return PlanView.NextSteps(plan);
+        });
+
     private static Command WithRequest(
-        Terminal terminal, Command command, Func<ParseResult, (HttpMethod Method, string Target)> request, string? nextStep = null)
+        Terminal terminal, Command command, Func<ParseResult, (HttpMethod, string)> request, string? nextStep = null) =>
+        Define(terminal, command, request, (response, console) =>
+        {
+            FieldsView.Print(AdminQuery.Read<JsonElement>(response), console);
+            return nextStep is null ? [] : [nextStep];
+        });
+
+    /// <summary>Defines a command that sends one request. The function that prints the response returns the next steps.</summary>
+    private static Command Define(
+        Terminal terminal,
+        Command command,
+        Func<ParseResult, (HttpMethod Method, string Target)> request,
+        Func<KvResponse, IAnsiConsole, IEnumerable<string>> print)
     {
         var client = new ClientOptions(command, TimeSpan.FromSeconds(30), "How long to wait for the server");
         command.TakesNodes(client, terminal);
@@ -191,25 +217,13 @@ internal static class RingChangeCommands
         {
             using var connection = client.Connect(parsed, terminal);
             var (method, target) = request(parsed);
-            // Changes are staged on a single node: the first server that accepts the request.
             var response = await connection.TryEachServerAsync(
                 new KvRequest { Method = method, Target = target, AttemptLimit = TimeSpan.FromSeconds(30) },
                 client.TimeoutOf(parsed), cancellationToken);
             if (!response.IsSuccess) throw AdminQuery.Refusal(response);
             client.Show(parsed, terminal, response, console =>
             {
-                // Prints whichever fields the node sent, so the output is complete for both older and newer releases.
-                var fields = AdminQuery.Read<JsonElement>(response);
-                if (IsEmptyPlan(fields)) PrintEmptyPlan(fields, console);
-                else Print(fields, console);
-                if (fields.TryGetProperty("progress", out _) && AdminQuery.Read<MovesResponse>(response).Progress is { } progress)
-                    MoveProgressView.Print(progress, console);
-                if (nextStep is not null) terminal.Error.WriteLine(new CommandText(terminal.Program, parsed).Complete(nextStep));
-                if (!fields.TryGetProperty("edits", out _)) return;
-                var plan = AdminQuery.Read<PlanResponse>(response);
-                foreach (var loss in plan.DataCenterLosses ?? [])
-                    console.WriteLine(DataCenterText.Loss(loss));
-                foreach (var step in NextSteps(plan))
+                foreach (var step in print(response, console))
                     terminal.Error.WriteLine(new CommandText(terminal.Program, parsed).Complete(step));
             });
             return (int)ExitCode.Success;
@@ -217,66 +231,10 @@ internal static class RingChangeCommands
         return command;
     }
 
-    private static void PrintEmptyPlan(JsonElement fields, IAnsiConsole console)
-    {
-        console.WriteLine("Nothing is staged.");
-        if (fields.TryGetProperty("fatalPairShare", out var share)) PrintFatalPairs("now", share, console);
-    }
-
-    private static void PrintFatalPairs(string when, JsonElement share, IAnsiConsole console) => console.WriteLine(
-        $"node pairs that would cost a majority {when}: {share.GetDouble().ToString("0%", CultureInfo.InvariantCulture)}");
-
-    private static bool IsEmptyPlan(JsonElement fields) => fields.TryGetProperty("edits", out var edits) && edits.GetArrayLength() == 0;
-
-    private static IEnumerable<string> NextSteps(PlanResponse plan)
-    {
-        if (plan.Edits.Count > 0)
-            yield return "Run `akkakv cluster commit` to apply these changes, or `akkakv cluster clear` to discard them.";
-        // Nodes whose join is staged are already listed as members.
-        foreach (var node in plan.Waiting.Except(plan.Members.Select(member => member.Name)))
-            yield return $"{node} is waiting to join. Run `akkakv cluster join {node}` to add it.";
-    }
-
-    private static void Print(JsonElement response, IAnsiConsole console)
-    {
-        foreach (var property in response.EnumerateObject())
+    private static Command MoveControl(Terminal terminal, string name, string description) => Define(
+        terminal, new Command(name, description), _ => (HttpMethod.Post, $"/cluster/moves:{name}"), (response, console) =>
         {
-            switch (property.Value.ValueKind)
-            {
-                case JsonValueKind.Array when property.Name == "dataCenterLosses":
-                    break;
-                case JsonValueKind.Array when property.Value.GetArrayLength() > 0 && property.Value[0].ValueKind == JsonValueKind.Object:
-                    console.Write(TableOf(property.Value));
-                    break;
-                case JsonValueKind.Array:
-                    foreach (var item in property.Value.EnumerateArray())
-                        console.MarkupLineInterpolated($"{Words(property.Name)}: {item.ToString()}");
-                    break;
-                case JsonValueKind.Object when property.Name == "progress":
-                    break;
-                case JsonValueKind.Number when property.Name == "failuresSurvivable":
-                    console.MarkupLineInterpolated($"failures survivable now: {property.Value.ToString()}");
-                    break;
-                case JsonValueKind.Number when property.Name.StartsWith("fatalPairShare", StringComparison.Ordinal):
-                    PrintFatalPairs(property.Name == "fatalPairShare" ? "now" : "afterward", property.Value, console);
-                    break;
-                default:
-                    console.MarkupLineInterpolated($"{Words(property.Name)}: {property.Value.ToString()}");
-                    break;
-            }
-        }
-    }
-
-    private static Table TableOf(JsonElement rows)
-    {
-        var table = new Table().Border(TableBorder.Rounded);
-        foreach (var column in rows[0].EnumerateObject()) table.AddColumn(Words(column.Name));
-        foreach (var row in rows.EnumerateArray())
-            table.AddRow([.. row.EnumerateObject().Select(cell => Markup.Escape(cell.Value.ToString()))]);
-        return table;
-    }
-
-    /// <summary>Splits a JSON name into words: "ringEpoch" becomes "ring epoch".</summary>
-    private static string Words(string name) => string.Concat(name.Select(letter =>
-        char.IsUpper(letter) ? " " + char.ToLower(letter, CultureInfo.InvariantCulture) : letter.ToString()));
+            MovesCommand.Print(response, console);
+            return [];
+        });
 }

@@ -9,7 +9,7 @@ internal static class RingCommand
 {
     public static Command Create(Terminal terminal)
     {
-        var command = new Command("ring", "Show ring members and partition ownership.");
+        var command = new Command("ring", "Show which nodes own which partitions. Unlike status, it also lists former members.");
         var partitions = new Option<bool>("--partitions", "-p")
         {
             Description = "Also list every partition with its owners, in order of preference",
@@ -24,10 +24,10 @@ internal static class RingCommand
         var size = $"{ring.Partitions.Count} partitions, {ring.Replicas} replicas of each key";
         console.MarkupLineInterpolated($"Cluster [bold]{ring.ClusterId}[/], ring epoch {ring.RingEpoch}: {size}");
         var table = new Table().Border(TableBorder.Rounded);
-        table.AddColumns("Node", "State", "Place", "Weight", "Partitions", "Share");
+        table.AddColumns("Node", "State", "DC/rack", "Weight", "Partitions", "Owns");
         foreach (var column in new[] { 3, 4, 5 })
             table.Columns[column].RightAligned();
-        foreach (var member in ring.Members)
+        foreach (var member in ring.Members.OrderBy(member => member.DataCenter, StringComparer.Ordinal))
         {
             table.AddRow(
                 Markup.Escape(member.Name),
@@ -35,7 +35,7 @@ internal static class RingCommand
                 Markup.Escape($"{member.DataCenter}/{member.Rack}"),
                 member.Weight.ToString(CultureInfo.InvariantCulture),
                 member.Partitions.ToString(CultureInfo.InvariantCulture),
-                member.Share.ToString("0.0 %", CultureInfo.InvariantCulture));
+                NodeTable.Ownership(member.Partitions, ring.Partitions.Count));
         }
 
         console.Write(table);

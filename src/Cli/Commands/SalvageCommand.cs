@@ -7,9 +7,13 @@ namespace AkkaKv.Cli;
 /// <summary>Prints the writes that only a replaced node holds. It changes nothing in the cluster.</summary>
 internal static class SalvageCommand
 {
+    private const string Description =
+        "Print the writes that only a replaced node holds. Compares the node's hinted writes, and those of its last 30 seconds, with the "
+        + "cluster, and changes nothing. `akkakv import` merges the output. Both need admin rights and all replicas of the keys.";
+
     public static Command Create(Terminal terminal)
     {
-        var command = new Command("salvage", "Print the writes that only a replaced node holds. Import merges the output.");
+        var command = new Command("salvage", Description);
         var directory = new Argument<string>("DIR") { Description = "The node's old data directory, such as data/aside-1" };
         var absent = new Option<bool>("--absent") { Description = "Include keys that the cluster lacks, and may have deleted since" };
         var deletions = new Option<bool>("--deletions") { Description = "Include deletions, as records without a value" };

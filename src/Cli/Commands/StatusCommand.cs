@@ -9,9 +9,13 @@ namespace AkkaKv.Cli;
 
 internal static class StatusCommand
 {
+    private const string Description =
+        "Show the cluster's health and what needs attention. This is one node's view. The column Owns is the share of all keys "
+        + "of which a node has a replica. Once the cluster has formed, the exit code is 0 even if there are problems.";
+
     public static Command Create(Terminal terminal)
     {
-        var command = new Command("status", "Show cluster health. Reports one node's view, including the remaining fault tolerance.");
+        var command = new Command("status", Description);
         var client = new ClientOptions(command, TimeSpan.FromSeconds(5), "How long to wait for each server");
 
         command.SetAction(async (parsed, cancellationToken) =>
@@ -84,15 +88,15 @@ internal static class StatusCommand
         }
 
         var table = new Table().Border(TableBorder.Rounded);
-        table.AddColumns("Node", "State", "Share", "Partitions", "Place", "Weight", "Address");
+        table.AddColumns("Node", "State", "Owns", "Partitions", "DC/rack", "Weight", "Address");
         foreach (var column in new[] { 2, 3, 5 })
             table.Columns[column].RightAligned();
-        foreach (var member in status.Members)
+        foreach (var member in status.Members.OrderBy(member => member.DataCenter, StringComparer.Ordinal))
         {
             table.AddRow(
                 Markup.Escape(member.Name) + (member.IsSelf ? " *" : ""),
                 member.State is null ? "-" : Colored(member.State),
-                member.Share?.ToString("0.0 %", CultureInfo.InvariantCulture) ?? "-",
+                NodeTable.Ownership(member.Partitions, status.Partitions),
                 member.Partitions?.ToString(CultureInfo.InvariantCulture) ?? "-",
                 member.DataCenter is null ? "-" : Markup.Escape($"{member.DataCenter}/{member.Rack}"),
                 member.Weight?.ToString(CultureInfo.InvariantCulture) ?? "-",

@@ -5,6 +5,10 @@ namespace AkkaKv.Cli;
 
 internal static class TransactionCommand
 {
+    private const string Description =
+        "Run a transaction on strong keys. Prints its results as JSON. With --json, the error for a failed condition has its index in "
+        + "'condition'.";
+
     public static Command Create(Terminal terminal)
     {
         var file = new Argument<string>("FILE") { Description = "JSON file with the lists 'if' and 'then', or - for standard input" };
@@ -13,7 +17,7 @@ internal static class TransactionCommand
             Description = "File encoding if not UTF-8 or UTF-16, such as windows-1252",
             HelpName = "NAME",
         };
-        var command = new Command("txn", "Run a transaction on strong keys. Prints its results as JSON.") { file, encoding };
+        var command = new Command("txn", Description) { file, encoding };
         var client = new ClientOptions(command, TimeSpan.FromSeconds(10), "Timeout, including retries");
         command.SetAction(async (parsed, cancellationToken) =>
         {

@@ -7,7 +7,8 @@ internal static class UpdateCommand
 {
     private const string Description =
         "Change a counter, set or map and print its value. The cluster merges concurrent updates, and creates a missing key. "
-        + "Removals are applied first. Example: akkakv update cart --put-field apple=3 --remove-field pear";
+        + "The options must belong to one type, and removals are applied first. --json prints the same fields as for get. "
+        + "Example: `akkakv update cart --put-field apple=3 --remove-field pear`";
 
     public static Command Create(Terminal terminal)
     {

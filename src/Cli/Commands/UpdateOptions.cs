@@ -14,7 +14,7 @@ internal sealed class UpdateOptions
     private readonly Option<string[]> _amounts = Repeatable("--add", "N", "Counter: amount to add, which can be negative");
     private readonly Option<string[]> _addedMembers = Repeatable("--add-member", "MEMBER", "Set: member to add");
     private readonly Option<string[]> _removedMembers = Repeatable("--remove-member", "MEMBER", "Set: member to remove");
-    private readonly Option<string[]> _putFields = Repeatable("--put-field", "NAME=JSON", "Map: field to set");
+    private readonly Option<string[]> _putFields = Repeatable("--put-field", "NAME=JSON", "Map: field to set, split at the first =");
     private readonly Option<string[]> _removedFields = Repeatable("--remove-field", "NAME", "Map: field to remove");
 
     public UpdateOptions(Command command)

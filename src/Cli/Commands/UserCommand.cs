@@ -13,7 +13,7 @@ internal static class UserCommand
     /// <summary>Longer than a node waits for the vote, so that the user sees the node's explanation.</summary>
     private static readonly TimeSpan ChangeTimeout = TimeSpan.FromSeconds(30);
 
-    public static Command Create(Terminal terminal) => new("user", "Manage users and access control.")
+    public static Command Create(Terminal terminal) => new("user", "Manage users and access control. Changes need no commit.")
     {
         Init(terminal),
         Add(terminal),
@@ -21,7 +21,9 @@ internal static class UserCommand
         DropOldPassword(terminal),
         RevokeCertificates(terminal),
         ChangeGrant(terminal, "grant", "Set a user's right to the keys with a prefix. It replaces any right to the same prefix."),
-        ChangeGrant(terminal, "revoke", "Remove a user's grant for a prefix. Grants for other prefixes still apply."),
+        ChangeGrant(
+            terminal, "revoke",
+            "Remove a user's grant for a prefix. Fails unless that grant includes the right. Grants for other prefixes still apply."),
         AdminQuery.Of<UsersResponse>(
             new Command("list", "List the users and their rights."), terminal, _ => KvRequest.Admin("users"),
             (_, response, console) => Print(response, console)),

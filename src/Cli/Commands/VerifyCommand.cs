@@ -10,6 +10,12 @@ namespace AkkaKv.Cli;
 /// <summary>Verifies every byte of a stopped node's data directory, or of a single store.</summary>
 internal static partial class VerifyCommand
 {
+    private const string Description =
+        "Check a data directory for corruption. The node must be stopped. No files are modified. Checks checksums, key order, filters, "
+        + "manifests, sequence numbers, metadata and Merkle trees, prints each fault with its file and offset, and exits with 1 if there "
+        + "are any. Obsolete files and a log that a crash cut short are only notes. So is corruption in a log's last append, which looks "
+        + "the same.";
+
     /// <summary>The maximum number of data directories listed in a message.</summary>
     private const int ShownBelow = 8;
 
@@ -18,7 +24,7 @@ internal static partial class VerifyCommand
 
     public static Command Create(Terminal terminal)
     {
-        var command = new Command("verify", "Check a data directory for corruption. The node must be stopped. No files are modified.");
+        var command = new Command("verify", Description);
         var directory = new Argument<string>("DIR") { Description = "A node's data directory, or the directory of one store" };
         var json = new Option<bool>("--json") { Description = "Print one JSON object" };
         command.Add(directory);

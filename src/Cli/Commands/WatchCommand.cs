@@ -7,7 +7,9 @@ internal static class WatchCommand
 {
     private const string Description =
         "Print the changes to a key or prefix until Ctrl-C. Each line has put or delete, the key and the value, separated by tabs. "
-        + "Rapid changes may be coalesced. If a node fails, the watch continues at another one.";
+        + "Rapid changes may be coalesced. If a node fails, the watch continues at another one. "
+        + "A line with 'reset' means that changes may have been missed, and that all existing keys follow. "
+        + "--json prints one event per line.";
 
     public static Command Create(Terminal terminal)
     {

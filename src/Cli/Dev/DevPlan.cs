@@ -151,6 +151,9 @@ internal sealed record DevPlan
 
         """;
 
+    /// <summary>Null if the cluster was created without data centers.</summary>
+    public string? DataCenterOf(NodePlan node) => DataCenters.Count == 0 ? null : DataCenters[IndexOf(node) % DataCenters.Count];
+
     private void CheckDataCenters(string[]? requested)
     {
         if (requested is not null && !requested.SequenceEqual(DataCenters))
@@ -171,7 +174,7 @@ internal sealed record DevPlan
         string.Create(CultureInfo.InvariantCulture, $"{25.0 / Math.Max(PlannedSize, IndexOf(node) + 1):0.##}%");
 
     private string DataCenterLineOf(NodePlan node) =>
-        DataCenters.Count == 0 ? "" : $"\n    data-center = {Quote(DataCenters[IndexOf(node) % DataCenters.Count])}";
+        DataCenterOf(node) is { } name ? $"\n    data-center = {Quote(name)}" : "";
 
     // A JSON string is also a valid quoted string in HOCON.
     private static string Quote(string text) => JsonSerializer.Serialize(text);

@@ -61,7 +61,7 @@ internal sealed class ScreenDevReport : IDevReport
         var console = _terminal.OutputConsole();
         var isWide = console.Profile.Width >= WidthOfFullTable;
         string[] columns = isWide ? ["Node", "HTTP", "Akka", "Process", "Data"] : ["Node", "Where"];
-        var table = new Table().Border(TableBorder.Rounded).AddColumns(columns);
+        var table = new NodeTable([.. columns.Select(column => new TableColumn(column))]);
         foreach (var node in nodes)
         {
             string[] places =
@@ -73,10 +73,10 @@ internal sealed class ScreenDevReport : IDevReport
             ];
             if (!isWide)
                 places = [$"{places[0]}\n{places[1]}\nprocess {places[2]}\n{places[3]}"];
-            table.AddRow([Markup.Escape(node.Plan.Name), .. places.Select(Markup.Escape)]);
+            table.Add(plan.DataCenterOf(node.Plan), [Markup.Escape(node.Plan.Name), .. places.Select(Markup.Escape)]);
         }
 
-        console.Write(table);
+        console.Write(table.ToTable());
         var other = nodes[^1].Plan;
         var logs = _hasOwnProcesses ? Path.Combine(plan.Folder, "n*", "node.log") : plan.LogPath;
         var server = nodes[0].Plan.HttpAddress;

@@ -186,6 +186,8 @@ internal sealed record KvRequest
     /// <summary>A GET request for a route under <c>/cluster</c>.</summary>
     public static KvRequest Admin(string name) => new() { Method = HttpMethod.Get, Target = "/cluster/" + name };
 
+    public static KvRequest Moves() => Admin("moves") with { AttemptLimit = TimeSpan.FromSeconds(30) };
+
     public static KvRequest Explain(ReadOnlySpan<byte> key) =>
         new() { Method = HttpMethod.Get, Target = "/cluster/explain?key=" + PercentEncode(key) };
 

@@ -26,9 +26,13 @@ internal static class TopScreen
         var clientRows = Math.Clamp((height - OtherLines - status.Members.Count) / 2, MinimumClients, MaximumClients);
         if (clients is { Tenants.Count: > 0 }) height -= 2 * clientRows;
         // Unhealthy nodes come first, so they stay visible when the list is truncated.
-        var members = status.Members.OrderBy(member => member.State == "up").ThenBy(member => member.Name, NaturalOrder).ToList();
+        var members = status.Members.OrderBy(member => member.State == "up")
+            .ThenBy(member => member.DataCenter, StringComparer.Ordinal)
+            .ThenBy(member => member.Name, NaturalOrder)
+            .ToList();
+        var hasDataCenters = members.DistinctBy(member => member.DataCenter).Count() > 1;
         var shown = members.Take(Math.Max(MinimumNodes, height - OtherLines)).ToList();
-        var lines = new List<IRenderable> { new Markup(Heading(status)), Nodes(shown) };
+        var lines = new List<IRenderable> { new Markup(Heading(status)), Nodes(shown, hasDataCenters) };
         if (members.Count > shown.Count) lines.Add(Line($"and {members.Count - shown.Count:N0} more nodes, all of them up"));
         if (clients is not null) lines.AddRange(ClientTables.Of(clients, clientRows));
         if (HotKeys(clients?.HotKeys ?? CoordinatedKeys(status)) is { Length: > 0 } keys)
@@ -63,15 +67,17 @@ internal static class TopScreen
     private static double Sum(ClusterStatus status, Func<LoadInfo, double> metric) =>
         status.Members.Sum(member => member.Figures?.Load is { } load ? metric(load) : 0);
 
-    private static Table Nodes(List<MemberInfo> members)
+    private static Table Nodes(List<MemberInfo> members, bool hasDataCenters)
     {
-        var table = new Table().Border(TableBorder.Rounded).AddColumn("Node").AddColumn("State");
-        foreach (var name in new[] { "Reads/s", "Writes/s", "p50", "p99", "p99.9 ms", "Data", "Hints" })
-            table.AddColumn(name, column => column.RightAligned().NoWrap());
+        string[] numbers = ["Reads/s", "Writes/s", "p50", "p99", "p99.9 ms", "Data", "Hints"];
+        // Narrower columns make room for the data center.
+        var padding = hasDataCenters ? 0 : 1;
+        var table = new NodeTable([new("Node"), new("State"), .. numbers.Select(name => NodeTable.Number(name).NoWrap().PadLeft(padding))]);
         foreach (var member in members)
         {
             var (load, statistics) = (member.Figures?.Load, member.Figures);
-            table.AddRow(
+            table.Add(
+                hasDataCenters ? member.DataCenter : null,
                 Markup.Escape(member.Name),
                 member.State == "up" ? "up" : $"[red]{Markup.Escape(member.State ?? "?")}[/]",
                 Number(load?.Reads.PerSecond),
@@ -83,7 +89,7 @@ internal static class TopScreen
                 Number(statistics?.Hints?.Targets.Sum(target => target.Hints)));
         }
 
-        return table;
+        return table.ToTable();
     }
 
     private static string Number(double? metric) => metric?.ToString("N0", CultureInfo.InvariantCulture) ?? "-";

@@ -25,6 +25,9 @@ internal sealed record MemberCompactionInfo
 
     public string Name { get; set; } = "";
 
+    [Description("Present if the cluster has several data centers.")]
+    public string? DataCenter { get; set; }
+
     [Description(
         "idle (no run since the member started), purging, waiting (for the other members' purges), compacting, done, failed, "
         + "unreachable or unsupported (an older release).")]

@@ -37,6 +37,9 @@ internal sealed record ReplicaInfo
 {
     public string Name { get; set; } = "";
 
+    [Description("Present if the cluster has several data centers.")]
+    public string? DataCenter { get; set; }
+
     [Description("owner or fallback.")]
     public string Role { get; set; } = "";
 

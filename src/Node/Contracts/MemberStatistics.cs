@@ -84,6 +84,9 @@ internal sealed record HintTargetInfo
 {
     public string Name { get; set; } = "";
 
+    [Description("Present if the cluster has several data centers.")]
+    public string? DataCenter { get; set; }
+
     public string ReplicaId { get; set; } = "";
 
     [Description("The number of hinted keys, excluding keys in hinted ranges.")]
@@ -125,6 +128,9 @@ internal sealed record MovingInfo
     [Description("Partitions that this node still has to hand off.")]
     [JsonPropertyName("toHandOn")]
     public int ToHandOff { get; set; }
+
+    [Description("The ring epoch for which the node has confirmed that it has nothing to hand off, or 0.")]
+    public long? CleanEpoch { get; set; }
 
     public bool Paused { get; set; }
 

@@ -65,6 +65,9 @@ internal sealed record PlanMemberInfo
 {
     public string Name { get; set; } = "";
 
+    [Description("Present if the cluster has several data centers.")]
+    public string? DataCenter { get; set; }
+
     public string State { get; set; } = "";
 
     public int Weight { get; set; }
@@ -134,6 +137,9 @@ internal sealed record MovesResponse
 
     public bool Paused { get; set; }
 
+    [Description("Present if the node is leaving the cluster. It exits once it has handed off its data.")]
+    public bool? Leaving { get; set; }
+
     public int Partitions { get; set; }
 
     [Description("The target partition count while partitions are being merged.")]
@@ -158,6 +164,11 @@ internal sealed record MovesResponse
 [Description("The progress of the current or latest partition moves across the cluster.")]
 internal sealed record MoveProgressInfo
 {
+    [Description(
+        "True if every partition is with its new owners, no member is joining or leaving, and the former owners have deleted their "
+        + "copies. The deletions do not count while a member is down. Absent before release 0.5.0.")]
+    public bool? IsFinished { get; set; }
+
     [Description("Partition replicas that their new owners have received. A node's count starts over when it restarts.")]
     public int PartitionsDone { get; set; }
 
@@ -185,6 +196,9 @@ internal sealed record MoveProgressInfo
 internal sealed record MemberMovesInfo
 {
     public string Name { get; set; } = "";
+
+    [Description("Present if the cluster has several data centers.")]
+    public string? DataCenter { get; set; }
 
     public int PartitionsDone { get; set; }
 

@@ -117,9 +117,13 @@ internal static class PbmHosting
             if (_node.Lifecycle.ActiveRing is not { } ring)
                 throw new InvalidOperationException($"no ring yet: waiting for {_node.Lifecycle.WaitingFor}");
             var explained = await _node.Explainer.ExplainAsync(ring, key, ReplicaLimit).ConfigureAwait(false);
-            return explained.Replicas.Select(
-                replica => $"{replica.Member.Name} | {(replica.IsOwner ? "owner" : "fallback")} | {Held(ring, replica.Reply)}");
+            return explained.Replicas.Select(replica =>
+                $"{replica.Member.Name} | {(replica.IsOwner ? "owner" : "fallback")} | {Held(ring, replica.Reply)}"
+                + DataCenterColumn(ring, replica.Member));
         }
+
+        private static string DataCenterColumn(Ring ring, RingMember member) =>
+            DataCenterLabel.Of(ring.Document, member) is { } dataCenter ? $" | {dataCenter}" : "";
 
         private static string Held(Ring ring, ReplicaReply? reply) => reply switch
         {
@@ -131,7 +135,7 @@ internal static class PbmHosting
 
         private IEnumerable<string> Members() => _node.Context.Ring is { } ring
             ? ring.Members.Select(member => Text($"{member.Name} | {ring.PartitionsOf(member.ReplicaId)} partitions | ")
-                + (_node.Peers.IsReachable(member.ReplicaId) ? "up" : "unreachable"))
+                + (_node.Peers.IsReachable(member.ReplicaId) ? "up" : "unreachable") + DataCenterColumn(ring, member))
             : throw new InvalidOperationException($"no ring yet: waiting for {_node.Lifecycle.WaitingFor}");
 
         private IEnumerable<string> PendingHints() => _node.Disk.Hints.Totals is { Count: > 0 } totals

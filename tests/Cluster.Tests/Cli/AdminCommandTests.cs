@@ -32,12 +32,12 @@ public sealed class AdminCommandTests
         Assert.Equal(
             """
             Cluster 6f00, ring epoch 3: 2 partitions, 2 replicas of each key
-            ╭──────┬─────────────────────┬────────┬────────┬────────────┬────────╮
-            │ Node │ State               │ Place  │ Weight │ Partitions │  Share │
-            ├──────┼─────────────────────┼────────┼────────┼────────────┼────────┤
-            │ n1   │ member              │ dc1/r1 │      1 │          2 │ 50.0 % │
-            │ n2   │ member, unreachable │ dc1/r2 │      1 │          2 │ 50.0 % │
-            ╰──────┴─────────────────────┴────────┴────────┴────────────┴────────╯
+            ╭──────┬─────────────────────┬─────────┬────────┬────────────┬─────────╮
+            │ Node │ State               │ DC/rack │ Weight │ Partitions │    Owns │
+            ├──────┼─────────────────────┼─────────┼────────┼────────────┼─────────┤
+            │ n1   │ member              │ dc1/r1  │      1 │          2 │ 100.0 % │
+            │ n2   │ member, unreachable │ dc1/r2  │      1 │          2 │ 100.0 % │
+            ╰──────┴─────────────────────┴─────────┴────────┴────────────┴─────────╯
             ╭───────────┬──────────────────┬────────╮
             │ Partition │ From token       │ Owners │
             ├───────────┼──────────────────┼────────┤
@@ -147,9 +147,24 @@ public sealed class AdminCommandTests
     }
 
     [Theory]
+    [InlineData("""{"replicas":[{"name":"n1","dataCenter":"[east]"}]}""", "explain", "k")]
+    [InlineData("""{"targets":[{"name":"n1","dataCenter":"[east]"}]}""", "hints")]
+    [InlineData("""{"members":[{"name":"n1","dataCenter":"[east]","state":"done","run":1}]}""", "compact", "show")]
+    [InlineData("""{"progress":{"toHandOff":1,"members":[{"name":"n1","dataCenter":"[east]"}]}}""", "cluster", "moves")]
+    [InlineData("""{"members":[{"name":"n1","dataCenter":"[east]"},{"name":"n2","dataCenter":"west"}]}""", "top")]
+    public async Task Data_center_should_follow_the_name_of_a_node(string response, params string[] args)
+    {
+        await using var server = await ServerAsync(response);
+
+        var run = await CliRun.Of([.. args, "--server", server.Address.ToString()]);
+
+        Assert.Matches(@"│ n1 +│ \[east\] │", run.Text);
+    }
+
+    [Theory]
     [InlineData("""{"ringEpoch":1,"edits":[],"waiting":[],"members":[{"name":"n1"}]}""", "Nothing is staged.\n", "")]
     [InlineData("""{"ringEpoch":1,"edits":[],"waiting":["n4"]}""", "Nothing is staged.\n", "n4 is waiting to join. Run `akkakv cluster join n4 -s PORT` to add it.\n")]
-    [InlineData("""{"ringEpoch":1,"edits":["n1 leaves"]}""", "ring epoch: 1\nedits: n1 leaves\n", "Run `akkakv cluster commit -s PORT` to apply these changes, or `akkakv cluster clear -s PORT` to discard them.\n")]
+    [InlineData("""{"ringEpoch":1,"edits":["n1 leaves"]}""", "Staged changes:\n  n1 leaves\n", "Run `akkakv cluster commit -s PORT` to apply these changes, or `akkakv cluster clear -s PORT` to discard them.\n")]
     public async Task Plan_should_say_what_comes_next(string response, string shown, string remarks)
     {
         await using var server = await ServerAsync(response);
@@ -170,6 +185,18 @@ public sealed class AdminCommandTests
         var run = await CliRun.Of("cluster", verb, "--server", server.Address.ToString());
 
         Assert.Equal(("GET /cluster/akka", expected), (_asked, run.Text));
+    }
+
+    [Fact]
+    public async Task Cluster_status_should_refer_a_person_to_the_health_report()
+    {
+        await using var server = await ServerAsync(Akka);
+        string[] args = ["cluster", "status", "-s", server.Address.Authority];
+
+        var onTerminal = await CliRun.In(new CliRun.Setting { OutputIsTerminal = true }, args);
+
+        Assert.Contains($"run `akkakv status -s {server.Address.Authority}`", onTerminal.Error, StringComparison.Ordinal);
+        Assert.Equal("", (await CliRun.Of(args)).Error);
     }
 
     [Theory]

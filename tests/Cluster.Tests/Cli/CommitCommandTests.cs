@@ -14,7 +14,7 @@ public sealed class CommitCommandTests
         var (run, requests) = await CommitAsync([Pending, Stale, Pending, Active]);
 
         Assert.Equal((ExitCode.Success, 4), (run.ExitCode, requests));
-        Assert.Equal("ring epoch: 5\nmoves: 0\nThe rule for 'lock/' is in effect.\n", run.Text);
+        Assert.Equal("Committed as ring epoch 5.\nThe rule for 'lock/' is in effect.\n", run.Text);
     }
 
     [Theory]
@@ -45,6 +45,39 @@ public sealed class CommitCommandTests
         Assert.Equal(ExitCode.Failed, (await CommitAsync([Pending, "not JSON"], "--strict")).Run.ExitCode);
         Assert.Equal(ExitCode.Failed, (await CommitAsync([Pending], "--strict", "--no-wait", "--json")).Run.ExitCode);
         Assert.Equal(ExitCode.Success, (await CommitAsync([Pending, Active], "--strict")).Run.ExitCode);
+    }
+
+    [Fact]
+    public async Task Wait_should_cover_the_moves_of_the_committed_ring_and_then_its_rules()
+    {
+        const string Commit = """{"ringEpoch":5,"moves":9,"pendingRules":["lock/"]}""";
+        const string BeforeCommit = """{"ringEpoch":4,"progress":{"isFinished":true}}""";
+        const string Finished = """{"ringEpoch":7,"progress":{"isFinished":true}}""";
+
+        var (run, requests) = await CommitAsync([Commit, BeforeCommit, Finished, Active], "--wait");
+
+        Assert.Equal((ExitCode.Success, 4), (run.ExitCode, requests));
+        Assert.Equal(
+            "Committed as ring epoch 5. Moving 9 partition replicas.\nAll moves have finished.\nThe rule for 'lock/' is in effect.\n", run.Text);
+    }
+
+    [Fact]
+    public async Task Json_should_report_the_commit_although_the_wait_has_timed_out()
+    {
+        const string Moving = """{"ringEpoch":5,"state":"moving","pending":9}""";
+
+        var (run, _) = await CommitAsync(["""{"ringEpoch":5,"moves":9}""", Moving, Moving], "--wait-timeout", "1ms", "--json");
+
+        Assert.Equal((ExitCode.Failed, 5), (run.ExitCode, run.Json.GetProperty("ringEpoch").GetInt32()));
+        Assert.StartsWith("""{"error":"Timeout",""", run.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Contradictory_options_should_commit_nothing()
+    {
+        var (run, requests) = await CommitAsync([Pending], "--wait", "--no-wait");
+
+        Assert.Equal((ExitCode.Usage, 0), (run.ExitCode, requests));
     }
 
     private static async Task<(CliRun Run, int Requests)> CommitAsync(string[] responses, params string[] options)

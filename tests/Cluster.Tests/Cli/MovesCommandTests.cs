@@ -22,7 +22,13 @@ public sealed class MovesCommandTests
     public async Task Moves_should_show_no_progress_for_an_older_node_or_a_finished_change(string response) =>
         Assert.Equal("node: n1\nstate: done\n", await MovesAsync(response));
 
-    private static async Task<string> MovesAsync(string response)
+    [Theory]
+    [InlineData("All moves have finished.\n", "--wait")]
+    [InlineData("{\"progress\":{\"isFinished\":true}}\n", "--wait", "--json")]
+    public async Task Wait_should_print_only_the_result(string expected, params string[] options) =>
+        Assert.Equal(expected, await MovesAsync("""{"progress":{"isFinished":true}}""", options));
+
+    private static async Task<string> MovesAsync(string response, params string[] options)
     {
         await using var server = await FakeServer.OpenAsync();
         server.Script = async (_, context) =>
@@ -30,6 +36,6 @@ public sealed class MovesCommandTests
             await context.Response.WriteAsync(response);
             return true;
         };
-        return (await CliRun.Of(["cluster", "moves", "-s", server.Address.Authority])).Text;
+        return (await CliRun.Of(["cluster", "moves", "-s", server.Address.Authority, .. options])).Text;
     }
 }

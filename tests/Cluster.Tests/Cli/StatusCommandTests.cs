@@ -128,12 +128,12 @@ public sealed class StatusCommandTests
             Every partition of n1 was compared with another owner within 7 min
             n1 has pending hints: n2 1,200 keys and 2 ranges (3.05 MB, oldest 90 s); n4 8 keys (97.7 KB, oldest 2 h)
             Moving: 12 partitions are waiting for data, 3 are nearly done; n1 has received 1 of 4 (5.00 MB); n1 has 2 to hand off; paused at n1
-            ╭──────┬───────┬────────┬────────────┬────────┬────────┬────────────────╮
-            │ Node │ State │  Share │ Partitions │ Place  │ Weight │ Address        │
-            ├──────┼───────┼────────┼────────────┼────────┼────────┼────────────────┤
-            │ n1 * │ up    │ 33.3 % │        256 │ dc1/r1 │      1 │ 127.0.0.1:4053 │
-            │ n2   │ down  │ 33.3 % │        256 │ dc1/r2 │      1 │ 127.0.0.1:4054 │
-            ╰──────┴───────┴────────┴────────────┴────────┴────────┴────────────────╯
+            ╭──────┬───────┬─────────┬────────────┬─────────┬────────┬────────────────╮
+            │ Node │ State │    Owns │ Partitions │ DC/rack │ Weight │ Address        │
+            ├──────┼───────┼─────────┼────────────┼─────────┼────────┼────────────────┤
+            │ n1 * │ up    │ 100.0 % │        256 │ dc1/r1  │      1 │ 127.0.0.1:4053 │
+            │ n2   │ down  │ 100.0 % │        256 │ dc1/r2  │      1 │ 127.0.0.1:4054 │
+            ╰──────┴───────┴─────────┴────────────┴─────────┴────────┴────────────────╯
             n2 is down since 2026-01-31 12:00:00 UTC (reported by n1 and n3): it is silent
             * responding node ({server.Address.Authority}); n1 is serving
 

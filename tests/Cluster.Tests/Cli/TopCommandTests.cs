@@ -57,4 +57,25 @@ public sealed class TopCommandTests
             run.Text);
         Assert.All(run.Text.Split('\n'), line => Assert.InRange(line.Length, 0, 80));
     }
+
+    [Fact]
+    public async Task Top_should_group_nodes_by_data_center_within_80_columns()
+    {
+        await using var server = await FakeServer.OpenAsync();
+        server.Script = async (_, context) =>
+        {
+            await context.Response.WriteAsync(
+                """
+                {"node":"n1","members":[
+                  {"name":"n1","state":"up","dataCenter":"west","figures":{"space":{"tableBytes":1288490188}}},
+                  {"name":"n2","state":"up","dataCenter":"east"}]}
+                """);
+            return true;
+        };
+
+        var run = await CliRun.Of("top", "--server", server.Address.ToString());
+
+        Assert.Matches(@"│ n2   │ east │ up .*\n│ n1   │ west │ up ", run.Text);
+        Assert.All(run.Text.Split('\n'), line => Assert.InRange(line.Length, 0, 80));
+    }
 }

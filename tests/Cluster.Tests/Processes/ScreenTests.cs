@@ -29,13 +29,13 @@ public sealed partial class ScreenTests
             1 more node can fail without making any key unavailable.
             n0 has no pending hints
             No partitions are moving
-            ╭──────┬───────┬────────┬────────────┬────────┬────────┬────────────────╮
-            │ Node │ State │  Share │ Partitions │ Place  │ Weight │ Address        │
-            ├──────┼───────┼────────┼────────────┼────────┼────────┼────────────────┤
-            │ n0 * │ up    │ 33.3 % │         64 │ dc1/r1 │      1 │ 127.0.0.1:PORT │
-            │ n1   │ up    │ 33.3 % │         64 │ dc1/r1 │      1 │ 127.0.0.1:PORT │
-            │ n2   │ up    │ 33.3 % │         64 │ dc1/r1 │      1 │ 127.0.0.1:PORT │
-            ╰──────┴───────┴────────┴────────────┴────────┴────────┴────────────────╯
+            ╭──────┬───────┬─────────┬────────────┬─────────┬────────┬────────────────╮
+            │ Node │ State │    Owns │ Partitions │ DC/rack │ Weight │ Address        │
+            ├──────┼───────┼─────────┼────────────┼─────────┼────────┼────────────────┤
+            │ n0 * │ up    │ 100.0 % │         64 │ dc1/r1  │      1 │ 127.0.0.1:PORT │
+            │ n1   │ up    │ 100.0 % │         64 │ dc1/r1  │      1 │ 127.0.0.1:PORT │
+            │ n2   │ up    │ 100.0 % │         64 │ dc1/r1  │      1 │ 127.0.0.1:PORT │
+            ╰──────┴───────┴─────────┴────────────┴─────────┴────────┴────────────────╯
             * responding node (127.0.0.1:PORT); n0 is serving
 
             """,
@@ -43,13 +43,13 @@ public sealed partial class ScreenTests
         Assert.Equal(
             """
             Cluster ID, ring epoch 1: 64 partitions, 3 replicas of each key
-            ╭──────┬────────┬────────┬────────┬────────────┬────────╮
-            │ Node │ State  │ Place  │ Weight │ Partitions │  Share │
-            ├──────┼────────┼────────┼────────┼────────────┼────────┤
-            │ n0   │ member │ dc1/r1 │      1 │         64 │ 33.3 % │
-            │ n1   │ member │ dc1/r1 │      1 │         64 │ 33.3 % │
-            │ n2   │ member │ dc1/r1 │      1 │         64 │ 33.3 % │
-            ╰──────┴────────┴────────┴────────┴────────────┴────────╯
+            ╭──────┬────────┬─────────┬────────┬────────────┬─────────╮
+            │ Node │ State  │ DC/rack │ Weight │ Partitions │    Owns │
+            ├──────┼────────┼─────────┼────────┼────────────┼─────────┤
+            │ n0   │ member │ dc1/r1  │      1 │         64 │ 100.0 % │
+            │ n1   │ member │ dc1/r1  │      1 │         64 │ 100.0 % │
+            │ n2   │ member │ dc1/r1  │      1 │         64 │ 100.0 % │
+            ╰──────┴────────┴─────────┴────────┴────────────┴─────────╯
 
             """,
             await ScreenAsync(cluster, "ring"));
@@ -88,13 +88,13 @@ public sealed partial class ScreenTests
             Purges are blocked: n2 is unreachable
             n0 has pending hints: n2 SOME
             No partitions are moving
-            ╭──────┬───────┬────────┬────────────┬────────┬────────┬────────────────╮
-            │ Node │ State │  Share │ Partitions │ Place  │ Weight │ Address        │
-            ├──────┼───────┼────────┼────────────┼────────┼────────┼────────────────┤
-            │ n0 * │ up    │ 33.3 % │         64 │ dc1/r1 │      1 │ 127.0.0.1:PORT │
-            │ n1   │ up    │ 33.3 % │         64 │ dc1/r1 │      1 │ 127.0.0.1:PORT │
-            │ n2   │ down  │ 33.3 % │         64 │ dc1/r1 │      1 │ 127.0.0.1:PORT │
-            ╰──────┴───────┴────────┴────────────┴────────┴────────┴────────────────╯
+            ╭──────┬───────┬─────────┬────────────┬─────────┬────────┬────────────────╮
+            │ Node │ State │    Owns │ Partitions │ DC/rack │ Weight │ Address        │
+            ├──────┼───────┼─────────┼────────────┼─────────┼────────┼────────────────┤
+            │ n0 * │ up    │ 100.0 % │         64 │ dc1/r1  │      1 │ 127.0.0.1:PORT │
+            │ n1   │ up    │ 100.0 % │         64 │ dc1/r1  │      1 │ 127.0.0.1:PORT │
+            │ n2   │ down  │ 100.0 % │         64 │ dc1/r1  │      1 │ 127.0.0.1:PORT │
+            ╰──────┴───────┴─────────┴────────────┴─────────┴────────┴────────────────╯
             * responding node (127.0.0.1:PORT); n0 is serving
 
             """,
@@ -102,13 +102,13 @@ public sealed partial class ScreenTests
         Assert.Equal(
             """
             Cluster ID, ring epoch 1: 64 partitions, 3 replicas of each key
-            ╭──────┬─────────────────────┬────────┬────────┬────────────┬────────╮
-            │ Node │ State               │ Place  │ Weight │ Partitions │  Share │
-            ├──────┼─────────────────────┼────────┼────────┼────────────┼────────┤
-            │ n0   │ member              │ dc1/r1 │      1 │         64 │ 33.3 % │
-            │ n1   │ member              │ dc1/r1 │      1 │         64 │ 33.3 % │
-            │ n2   │ member, unreachable │ dc1/r1 │      1 │         64 │ 33.3 % │
-            ╰──────┴─────────────────────┴────────┴────────┴────────────┴────────╯
+            ╭──────┬─────────────────────┬─────────┬────────┬────────────┬─────────╮
+            │ Node │ State               │ DC/rack │ Weight │ Partitions │    Owns │
+            ├──────┼─────────────────────┼─────────┼────────┼────────────┼─────────┤
+            │ n0   │ member              │ dc1/r1  │      1 │         64 │ 100.0 % │
+            │ n1   │ member              │ dc1/r1  │      1 │         64 │ 100.0 % │
+            │ n2   │ member, unreachable │ dc1/r1  │      1 │         64 │ 100.0 % │
+            ╰──────┴─────────────────────┴─────────┴────────┴────────────┴─────────╯
 
             """,
             await ScreenAsync(cluster, "ring"));

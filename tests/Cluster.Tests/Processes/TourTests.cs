@@ -17,7 +17,7 @@ public sealed class TourTests
             "tour", "ring", "partition", "clocks", "datacenter", "--http-port", Text(ports[0]), "--remote-port", Text(ports[8]));
         string[] shown =
         [
-            "moves: 1", "from n3 alone", "The network partition has healed.", "from n3 alone", "[n1,",
+            "partition replicas will move", "from n3 alone", "The network partition has healed.", "from n3 alone", "[n1,",
             "Data center failure", "All replicas are in sync.", "written without west",
         ];
         foreach (var line in shown) await tour.WaitForLineAsync(line, Limit);

@@ -64,7 +64,7 @@ public sealed class TiebreakerTests
     }
 
     [Theory]
-    [InlineData(Layout, "east", "", "", "ok: All keys are available. 7 nodes in 3 racks up; every key has 7 replicas.")]
+    [InlineData(Layout, "east", "", "", "ok: All keys are available. 7 nodes in 3 data centers up; every key has 7 replicas.")]
     [InlineData(Layout, "east", "n1", "", "ok: All keys are available. However, all partitions are under-replicated.")]
     [InlineData(Layout, "central", "n2 n3 n4", "", "warning: Cannot tolerate another node failure. All keys are still available;")]
     [InlineData(Layout, "east", "n2", "", "warning: Cannot tolerate another node failure in east.")]

@@ -110,6 +110,6 @@ internal sealed class FounderActor : ReceiveActor, IWithTimers
         _obstacle = _proposal.Obstacle;
         if (_obstacle is null) return;
         _life.WaitingFor = _obstacle;
-        _log.Error("Cannot propose the first ring: {0}", _obstacle);
+        _log.Error("The first ring is waiting for {0}", _obstacle);
     }
 }

@@ -326,12 +326,7 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>True while partitions move, members join or leave, or rules change, so that a next step may be due.</summary>
-    private static bool IsUnsettled(RingDocument ring) =>
-        ring.Partitions.Any(partition => partition.Phase != MovePhase.None)
-        || RuleChange.PendingPrefixes(ring).Any()
-        || ring.PartitionsWanted != 0
-        || ring.NeedsRegrouping
-        || ring.Members.Any(member => member.State is RingMemberState.Joining or RingMemberState.Leaving or RingMemberState.Lost);
+    private static bool IsUnsettled(RingDocument ring) => RingMoves.AreUnfinished(ring) || RuleChange.PendingPrefixes(ring).Any();
 
     private bool MayPropose => _disk.Ring.Failure is null && !_leadership.HasSteppedDown(Now);
 

@@ -44,7 +44,9 @@ internal sealed class FoundingProposal(
     /// <summary>Whether a present node has reported a feature.</summary>
     public Func<ReplicaId, NodeFeature, bool> Supports { get; init; } = (_, _) => false;
 
-    /// <summary>Why the first ring cannot be created even though enough nodes are present, or null.</summary>
+    /// <summary>
+    /// What the first ring lacks even though the expected nodes are present, or null. The text can follow the words "waiting for".
+    /// </summary>
     public string? Obstacle { get; private set; }
 
     /// <summary>Warnings for the operator about the proposed ring.</summary>
@@ -115,13 +117,13 @@ internal sealed class FoundingProposal(
         if (cards.GroupBy(card => card.Name).FirstOrDefault(group => group.Count() > 1) is { } duplicates)
         {
             var where = string.Join(" and ", duplicates.Select(card => $"{card.Host}:{card.Port}"));
-            Obstacle = $"the nodes at {where} are both named '{duplicates.Key}' (akkakv.node.name must be unique)";
+            Obstacle = $"unique node names: the nodes at {where} are both named '{duplicates.Key}' (akkakv.node.name)";
             return;
         }
 
         if (_found.Length == 0 && RingFounding.Validate(cards, settings) is { } error)
         {
-            Obstacle = error.Message;
+            Obstacle = Awaited(error is TooFewNodes ? "more nodes" : "corrected settings", error.Message);
             return;
         }
 
@@ -131,13 +133,13 @@ internal sealed class FoundingProposal(
             .ToList();
         if (missing.Count > 0)
         {
-            Obstacle = $"cannot reach {string.Join(", ", missing)}, which voted in an earlier attempt";
+            Obstacle = $"{string.Join(", ", missing)}, which voted in an earlier attempt to form the ring";
             return;
         }
 
         if (Validate(proposed) is { } lacking)
         {
-            Obstacle = lacking;
+            Obstacle = Awaited("upgraded nodes", lacking);
             return;
         }
 
@@ -147,6 +149,9 @@ internal sealed class FoundingProposal(
         _isPersisted = false;
         StartPhase(_attempt.Begin());
     }
+
+    /// <summary>Appends a message of full sentences to what is awaited, so that the result fits into another sentence.</summary>
+    private static string Awaited(string what, string message) => $"{what}: {char.ToLowerInvariant(message[0])}{message[1..].TrimEnd('.')}";
 
     private RingDocument NewRing(List<MemberCard> cards)
     {

@@ -211,6 +211,7 @@ internal static class ChangeEndpoints
             State = StateOfMoves(node, ring, report),
             RingEpoch = ring.Epoch,
             Paused = moves.IsPaused,
+            Leaving = ring.StateOf(node.Context.Self) == RingMemberState.Leaving ? true : null,
             Partitions = ring.Document.Partitions.Length,
             PartitionsWanted = ring.Document.PartitionsWanted != 0 ? ring.Document.PartitionsWanted : null,
             Pending = ring.PartitionsIn(MovePhase.Pending),

@@ -48,6 +48,7 @@ internal static class ExplainEndpoint
                 .. explained.Replicas.Select(replica => Describe(node, ring, replica.Reply) with
                 {
                     Name = replica.Member.Name,
+                    DataCenter = DataCenterLabel.Of(ring.Document, replica.Member),
                     Role = replica.IsOwner ? "owner" : "fallback",
                     HintsFor = replica.Member.ReplicaId == node.Context.Self
                         ? [.. node.Disk.Hints.TargetsOf(explained.Token).Select(node.Context.NameOf)]

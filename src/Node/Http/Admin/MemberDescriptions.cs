@@ -18,6 +18,8 @@ internal static class MemberDescriptions
                 Name = card.Name,
                 ReplicaId = new ReplicaId(card.Replica).ToString(),
                 Address = AddressOf(node, card.Host, card.Port),
+                DataCenter = card.DataCenter,
+                Rack = card.Rack,
                 IsSelf = card.Replica == node.Context.Self.Value,
             }),
     ];

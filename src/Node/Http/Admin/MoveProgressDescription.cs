@@ -33,7 +33,7 @@ internal static class MoveProgressDescription
         [
             .. ring.Members
                 .Select((member, index) => member.IsPresent
-                    ? Describe(member.Name, pending.GetValueOrDefault(index), reports.GetValueOrDefault(member.ReplicaId), partitionBytes)
+                    ? Describe(ring, member, pending.GetValueOrDefault(index), reports.GetValueOrDefault(member.ReplicaId), partitionBytes)
                     : null)
                 .OfType<MemberMovesInfo>()
                 .Where(member => member.PartitionsDone + member.PartitionsLeft + member.ToHandOff > 0
@@ -42,6 +42,7 @@ internal static class MoveProgressDescription
         var isStalled = members.Exists(member => member is { SecondsLeft: null } or { ToHandOff: > 0, Error: not null });
         return new MoveProgressInfo
         {
+            IsFinished = !RingMoves.AreUnfinished(ring) && !AwaitsHandoff(ring, reports),
             PartitionsDone = members.Sum(member => member.PartitionsDone),
             PartitionsLeft = members.Sum(member => member.PartitionsLeft),
             BytesDone = members.Sum(member => member.BytesDone),
@@ -53,7 +54,17 @@ internal static class MoveProgressDescription
         };
     }
 
-    private static MemberMovesInfo Describe(string name, int pending, MovingInfo? report, long estimatedPartitionBytes)
+    /// <summary>
+    /// While a member is down, fallbacks keep copies for it that have nothing to do with the moves. Older releases report no clean epoch.
+    /// </summary>
+    private static bool AwaitsHandoff(RingDocument ring, IReadOnlyDictionary<ReplicaId, MovingInfo> reports)
+    {
+        var members = ring.Members.Where(member => member.IsPresent).Select(member => reports.GetValueOrDefault(member.ReplicaId)).ToList();
+        return !members.Contains(null) && members.Exists(report => report!.ToHandOff > 0 || report.CleanEpoch < ring.Epoch);
+    }
+
+    private static MemberMovesInfo Describe(
+        RingDocument ring, RingMember member, int pending, MovingInfo? report, long estimatedPartitionBytes)
     {
         // A received partition stays pending until the next ring, and a report may predate the current one.
         var left = report is { Arriving: > 0 } ? Math.Min(pending, report.Arriving - report.Pulled) : pending;
@@ -63,7 +74,8 @@ internal static class MoveProgressDescription
         var rate = left > 0 ? report?.BytesPerSecond ?? 0 : 0;
         return new MemberMovesInfo
         {
-            Name = name,
+            Name = member.Name,
+            DataCenter = DataCenterLabel.Of(ring, member),
             PartitionsDone = done,
             PartitionsLeft = left,
             BytesDone = doneBytes + partialBytes,

@@ -34,6 +34,7 @@ internal static class PlanDescription
                 .. plan.Shares.Select(share => new PlanMemberInfo
                 {
                     Name = share.Member.Name,
+                    DataCenter = DataCenterLabel.Of(plan.After, share.Member) ?? DataCenterLabel.Of(plan.Before, share.Member),
                     State = share.Member.State.ToString().ToLowerInvariant(),
                     Weight = share.Member.Weight,
                     Before = share.Before,

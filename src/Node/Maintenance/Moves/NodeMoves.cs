@@ -55,6 +55,9 @@ internal sealed class NodeMoves(TransferLog log)
 
     public MoveStatistics Statistics => _latest.Statistics;
 
+    /// <summary>The ring epoch for which the node has confirmed that it has nothing to hand off, or 0.</summary>
+    public long CleanEpoch => _latest.CleanEpoch;
+
     public void Update(MoveScheduler scheduler, ReceiveProgress progress)
     {
         var pulls = log.Pulls.Where(pull => scheduler.Arriving.Contains((pull.Partition, pull.Epoch))).ToList();

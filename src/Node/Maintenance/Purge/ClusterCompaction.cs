@@ -42,7 +42,11 @@ internal sealed class ClusterCompaction(NodeContext node, PeerTable peers, Query
 
     private async Task<CompactionResponse> QueryAllAsync(Ring ring, long run)
     {
-        var members = await Task.WhenAll(ring.Members.Select(member => QueryAsync(member, run))).ConfigureAwait(false);
+        var members = await Task.WhenAll(ring.Members.Select(async member =>
+        {
+            var progress = await QueryAsync(member, run).ConfigureAwait(false);
+            return progress with { DataCenter = DataCenterLabel.Of(ring.Document, member) };
+        })).ConfigureAwait(false);
         return new CompactionResponse { IsRunning = members.Any(member => member.IsRunning), Members = members };
     }
 }

@@ -73,10 +73,18 @@ internal sealed class HealthVerdict(Ring ring, string dataCenter, HashSet<Replic
             return Verdict(HealthInfo.Warning, headline, $"All keys are still available; {replicas}.");
         }
 
-        var racks = ring.Members.Select(member => (member.DataCenter, member.Rack)).Distinct().Count();
-        var nodes = Phrases.Count(readable.Count, "node") + (racks > 1 ? $" in {Phrases.Count(racks, "rack")}" : "");
+        var nodes = Phrases.Count(readable.Count, "node") + Spread();
         var detail = degraded.Count == 0 ? $"{nodes} up; {replicas}." : $"However, {replicas}.";
         return Verdict(HealthInfo.Ok, "All keys are available", detail);
+    }
+
+    /// <summary>Counts the largest failure domains, if there are several.</summary>
+    private string Spread()
+    {
+        var dataCenters = ring.Members.Select(member => member.DataCenter).Distinct().Count();
+        if (dataCenters > 1) return $" in {Phrases.Count(dataCenters, "data center")}";
+        var racks = ring.Members.Select(member => member.Rack).Distinct().Count();
+        return racks > 1 ? $" in {Phrases.Count(racks, "rack")}" : "";
     }
 
     /// <summary>At a tiebreaker, a quorum in any larger data center is enough, because clients fail over to it.</summary>

@@ -64,6 +64,7 @@ internal static class SelfReport
         .. node.Disk.Hints.Totals.OrderBy(totals => totals.Target).Select(totals => new HintTargetInfo
         {
             Name = node.Context.NameOf(totals.Target),
+            DataCenter = node.Context.Ring is { } ring ? DataCenterLabel.Of(ring.Document, ring.MemberOf(totals.Target)) : null,
             ReplicaId = totals.Target.ToString(),
             Hints = totals.Hints,
             Bytes = totals.Bytes,
@@ -87,6 +88,7 @@ internal static class SelfReport
             Pulled = local.Pulled,
             PulledBytes = local.PulledBytes,
             ToHandOff = local.ToHandOff,
+            CleanEpoch = node.Moves.CleanEpoch,
             Paused = node.Moves.IsPaused,
             CompletedPartitions = progress.CompletedPartitions,
             CompletedBytes = progress.CompletedBytes,

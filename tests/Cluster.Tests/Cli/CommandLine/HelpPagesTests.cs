@@ -29,7 +29,10 @@ public sealed partial class HelpPagesTests
             if (isOverview) pages.AddRange(CommandName().Matches(help.Text).Select(name => path.Append(name.Value).ToArray()));
         }
 
-        Assert.Superset(new HashSet<string> { "config", "cluster join" }, pages.Select(path => string.Join(' ', path)).ToHashSet());
+        var paths = pages.Skip(1).Select(path => $"akkakv {string.Join(' ', path)}").Order().ToList();
+        Assert.Superset(new HashSet<string> { "akkakv config", "akkakv cluster join", "akkakv cluster tail" }, paths.ToHashSet());
+        var all = (await CliRun.Of("help", "all")).Text.TrimEnd().Split('\n');
+        Assert.Equal(all.Select(line => line.Split("  ")[0]).Order(), paths);
         Assert.Empty(server.Seen);
     }
 
@@ -45,6 +48,18 @@ public sealed partial class HelpPagesTests
         Assert.All(Enum.GetValues<ExitCode>(), code => Assert.Matches($@"\n +{(int)code}  \w", exitCodes));
     }
 
-    [GeneratedRegex("(?<=\n  )[a-z-]+")]
+    [Theory]
+    [InlineData("Read and write keys:\n  put ", "help")]
+    [InlineData("Apply the staged changes:\n  plan ", "help", "cluster")]
+    public async Task Large_groups_should_list_every_command_under_a_task(string heading, params string[] args)
+    {
+        var overview = (await CliRun.Of(args)).Text;
+
+        Assert.Contains(heading, overview, StringComparison.Ordinal);
+        Assert.DoesNotContain("Other commands", overview, StringComparison.Ordinal);
+    }
+
+    /// <summary>A name at the start of a line, or in a list of names.</summary>
+    [GeneratedRegex(@"(?<=\n +|\n +(Also:|[a-z-]+,)( [a-z-]+,)* )[a-z][a-z-]*")]
     private static partial Regex CommandName();
 }

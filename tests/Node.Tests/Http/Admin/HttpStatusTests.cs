@@ -24,6 +24,22 @@ public sealed class HttpStatusTests
     }
 
     [Fact]
+    public async Task Data_center_with_too_few_nodes_should_be_named_in_a_whole_sentence()
+    {
+        await using var cluster = new TestCluster(
+            2, "akkakv.node.data-center = east\nakkakv.cluster { expect = 2, replicas = 2, replicas-by-data-center = [\"east=3\"] }");
+        await cluster[0].StartAsync();
+        await cluster[1].StartAsync();
+
+        await Eventually.HoldsAsync(
+            async () => (await cluster[0].Http.GetAsync("/health/ready")).Text
+                .Contains("is waiting for more nodes: data center 'east' has 2 nodes for 3 replicas. Add nodes", StringComparison.Ordinal),
+            "n1 names the data center");
+        var members = (await cluster[0].Http.GetAsync("/cluster/status")).Json.GetProperty("members");
+        Assert.Equal("east", members[0].GetProperty("dataCenter").GetString());
+    }
+
+    [Fact]
     public async Task Node_without_a_ring_should_reject_every_request_with_503_not_ready()
     {
         await using var cluster = new TestCluster();

@@ -33,6 +33,24 @@ public sealed class MoveProgressTests
     }
 
     [Fact]
+    public void Moves_should_finish_when_the_ring_is_settled_and_every_member_has_handed_off()
+    {
+        var clean = new MovingInfo { CleanEpoch = Before.Epoch };
+
+        Assert.False(Describe(new MovingInfo { Arriving = 12, Pulled = 12 }).IsFinished);
+        Assert.True(IsFinished(clean, clean, clean));
+        Assert.False(IsFinished(clean, clean, new MovingInfo { CleanEpoch = Before.Epoch - 1 }));
+        // An older release reports only the partitions to hand off.
+        Assert.True(IsFinished(clean, clean, new MovingInfo()));
+        Assert.False(IsFinished(clean, clean, new MovingInfo { ToHandOff = 1 }));
+        // A fallback keeps copies for a member that is down.
+        Assert.True(IsFinished(clean, new MovingInfo { ToHandOff = 1, CleanEpoch = 0 }));
+
+        static bool? IsFinished(params MovingInfo[] reports) => MoveProgressDescription
+            .Of(Before, Before.Members.Zip(reports).ToDictionary(pair => pair.First.ReplicaId, pair => pair.Second)).IsFinished;
+    }
+
+    [Fact]
     public void Receiver_of_an_older_release_or_without_a_report_should_still_count()
     {
         var old = Describe(new MovingInfo { Arriving = 12, Pulled = 3 });

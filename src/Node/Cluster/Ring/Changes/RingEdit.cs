@@ -79,7 +79,7 @@ internal sealed record WeightEdit(string Name, int Weight) : RingEdit
 internal sealed record PlaceEdit(string Name, string DataCenter, string Rack) : RingEdit
 {
     /// <inheritdoc/>
-    public override string Text => $"{Name} is in rack '{Rack}' of data centre '{DataCenter}'";
+    public override string Text => $"{Name} is in rack '{Rack}' of data center '{DataCenter}'";
 }
 
 /// <summary>Changes and pins the number of partitions, or lets it grow automatically (<see cref="PartitionGrowth"/>).</summary>

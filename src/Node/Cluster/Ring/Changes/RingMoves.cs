@@ -42,6 +42,13 @@ internal interface IMoveProgress
 /// </remarks>
 internal static class RingMoves
 {
+    /// <summary>True while partitions move or are about to, or members join or leave.</summary>
+    public static bool AreUnfinished(RingDocument ring) =>
+        ring.Partitions.Any(partition => partition.Phase != MovePhase.None)
+        || ring.PartitionsWanted != 0
+        || ring.NeedsRegrouping
+        || ring.Members.Any(member => member.State is RingMemberState.Joining or RingMemberState.Leaving or RingMemberState.Lost);
+
     /// <summary>The ring after all steps that are possible now; null if there are none.</summary>
     public static RingDocument? Next(RingDocument ring, IMoveProgress progress)
     {
