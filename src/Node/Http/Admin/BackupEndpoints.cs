@@ -299,7 +299,7 @@ internal static class BackupEndpoints
         var reply = await HttpDoor.AskAsync(http, new Get(LastBackup.Key) { IsFromNode = true }, null).ConfigureAwait(false);
         if (reply is not RequestFailure)
         {
-            var context = (reply as Found)?.Context ?? default;
+            var context = (reply as Found)?.Context ?? ((NotFound)reply).Context;
             var earlier = reply is Found found ? found.Versions.SelectMany(version => LastBackup.MarksIn(version.Value)) : [];
             backup = backup with { Marks = BackupMarks.Latest([.. earlier, .. backup.Marks ?? []]) };
             var put = new Put(LastBackup.Key, ApiJson.Serialize(backup)) { IsFromNode = true, Context = context };

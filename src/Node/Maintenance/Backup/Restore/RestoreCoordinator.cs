@@ -39,6 +39,7 @@ internal sealed class RestoreCoordinator
     private readonly RestoreOwners _owners;
     private readonly ChunkWriter _writer;
     private readonly ExistingKeys _existing;
+    private readonly StoredRestoreState _stored;
     private readonly LastRestore _last;
     private int _chunks;
 
@@ -51,6 +52,7 @@ internal sealed class RestoreCoordinator
         _owners = new RestoreOwners(peers, send, node.Time);
         _writer = new ChunkWriter(sender, _owners, strongWriter, new LeafShape(node.Settings.Repair.LeafBits));
         _existing = new ExistingKeys(_owners, send, AskAsync);
+        _stored = new StoredRestoreState(AskAsync);
         _last = last;
     }
 
@@ -68,7 +70,7 @@ internal sealed class RestoreCoordinator
     private long Now => _node.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>Returns the latest restore; null if there has been none.</summary>
-    public async Task<RestoreState?> ReadAsync() => (await ReadStateAsync().ConfigureAwait(false)).State;
+    public Task<RestoreState?> ReadAsync() => _stored.ReadAsync();
 
     /// <summary>True unless it is known that no restore has replaced a transaction's writes.</summary>
     public async Task<bool> MayHaveUndoneAsync(ReplacedWrites writes)
@@ -338,16 +340,13 @@ internal sealed class RestoreCoordinator
         $"The Redis collection {TransactionEvaluator.Describe(key)} needs a strong key, but its key is ordinary in this cluster. "
         + "Make its prefix strong, and restore the backup again.");
 
-    private static RestoreException ReplacedBy(RestoreState later) => RestoreException.Refused(
-        $"A restore of backup {later.BackupId} has replaced this one. When it ends, 'akkakv status' shows whether keys are still missing.");
-
     private static RestoreState NotAborted(RestoreState state) =>
         state.IsAborted ? throw RestoreException.Refused($"The restore of backup {state.BackupId} has been aborted.") : state;
 
     private async Task<RestoreState> RequireAsync(uint id) => await ReadAsync().ConfigureAwait(false) switch
     {
         { } state when state.Id == id => NotAborted(state),
-        { } state when state.Id > id => throw ReplacedBy(state),
+        { } state when state.Id > id => throw StoredRestoreState.ReplacedBy(state),
         _ => throw RestoreException.Refused($"There is no restore with the ID {id}."),
     };
 
@@ -356,34 +355,9 @@ internal sealed class RestoreCoordinator
             ? state
             : throw RestoreException.Refused($"Restore {id} is already complete.");
 
-    private async Task<(RestoreState? State, ReadOnlyMemory<byte> Context)> ReadStateAsync() =>
-        await AskAsync(new Get(RestoreState.Key) { IsFromNode = true, IsStrict = true, R = Consistency.Quorum })
-            .ConfigureAwait(false) switch
-        {
-            Found found => (
-                found.Versions.Where(version => !version.IsDeleted).Select(version => RestoreState.Decode(version.Value.Span))
-                    .Aggregate(default(RestoreState), (merged, state) => merged?.MergedWith(state) ?? state),
-                found.Context),
-            RequestFailure failure => throw RestoreException.Of("The state of the restore cannot be read", failure),
-            _ => (null, default),
-        };
-
-    /// <summary>Saves the state, unless a later one is stored. Concurrent saves become siblings, which readers merge.</summary>
     private async Task<RestoreState> SaveAsync(RestoreState state)
     {
-        var (stored, context) = await ReadStateAsync().ConfigureAwait(false);
-        if (stored?.Id > state.Id) throw ReplacedBy(stored);
-        if (stored is not null) state = stored.Id == state.Id ? stored.MergedWith(state) : state.After(stored);
-        if (ReferenceEquals(state, stored)) return state;
-        var put = new Put(RestoreState.Key, state.Encode())
-        {
-            IsFromNode = true,
-            IsStrict = true,
-            W = Consistency.Quorum,
-            Context = context,
-        };
-        if (await AskAsync(put).ConfigureAwait(false) is RequestFailure failure)
-            throw RestoreException.Of("The state of the restore cannot be saved", failure);
+        state = await _stored.SaveAsync(state).ConfigureAwait(false);
         _last.Note(state);
         return state;
     }
