@@ -11,8 +11,8 @@ internal sealed class ExpiryBudget(int limit)
 /// <summary>Tracks when the values of a topic expire, because an ordinary key expires without a commit to report.</summary>
 /// <remarks>
 /// If the budget is spent, the latest times are dropped, and only the earliest of those is kept as the <see cref="Horizon"/>. A resumed
-/// watcher also lowers the horizon, because another node has read its values. At the horizon, an <see cref="ExpirySearch"/> finds the values
-/// that have expired, and the next ones to expire. All times are Unix milliseconds.
+/// watcher also lowers the horizon, because another node has read its values. At the horizon, an <see cref="ExpirySearch"/> finds
+/// the values that have expired, and the next ones to expire. All times are Unix milliseconds.
 /// </remarks>
 internal sealed class TopicExpiries(ExpiryBudget budget)
 {

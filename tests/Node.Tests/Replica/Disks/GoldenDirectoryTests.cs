@@ -50,6 +50,7 @@ public sealed class GoldenDirectoryTests
     [InlineData("33b778c4")]
     [InlineData("3e71c1e7")]
     [InlineData("f65ed3a4")]
+    [InlineData("6695e422")]
     public async Task Node_should_serve_everything_in_the_directory(string commit)
     {
         using var directory = new TempDirectory();
@@ -178,6 +179,9 @@ public sealed class GoldenDirectoryTests
                 var coverage = new ChangeStore(node.Running.Parts.Disk.Stores).CoverageOf(node.Running.Parts.Context.Self);
                 Assert.Contains(coverage, feed => feed.Prefix.Span.SequenceEqual("item/"u8) && feed.CompleteAfterTime != Coverage.UnknownTime);
                 break;
+            case "6695e422":
+                await CheckExpiryIndexAsync(node);
+                break;
             case "65b98f7":
                 // A restore of the prefix user/1 has succeeded since this one was interrupted.
                 var restore = (await node.Http.GetAsync("/cluster/restore")).Json;
@@ -242,6 +246,19 @@ public sealed class GoldenDirectoryTests
 
         Assert.Equal(["fed/flushed", "fed/logged"], page.Changes.Select(change => Encoding.UTF8.GetString(change.Key.Span)));
         Assert.InRange(log.CoverageOf(self).Single(coverage => coverage.Journal == ring.Feeds[0].Id).CompleteAfter, 1, position);
+    }
+
+    /// <summary>The first key's entry is only in the commit log.</summary>
+    private static async Task CheckExpiryIndexAsync(TestNode node)
+    {
+        var index = ExpiryIndex.Of(node.Running.Parts.Context.Ring!.Document.Feeds.Single(feed => feed.Covers("item/"u8)));
+        var (keys, scan) = (node.Running.Parts.Disk.KeyIndexes.Single(), IndexedStore.ScanOf() with { Index = index.Id });
+        await Eventually.HoldsAsync(() => keys.Read(scan) is not null, "the index is open");
+        var entries = keys.Read(scan)!.Keys;
+
+        var first = new DateTimeOffset(2076, 1, 1, 0, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds();
+        Assert.Equal(["item/logged", "item/flushed"], IndexedStore.TextOf(entries.Select(IndexEntry.KeyOf)));
+        Assert.Equal([first, first + 1_000], entries.Select(entry => ExpiryIndex.TimeOf(entry.Span)));
     }
 
     private static void CheckNodeLimitsAndBackupMarks(TestNode node)
