@@ -20,6 +20,9 @@ internal record KeyResponse
     [Description("The value in base64, if it is not valid UTF-8.")]
     public string? Value64 { get; set; }
 
+    [Description("With json=true, replaces value if that is valid JSON.")]
+    public object? Json { get; set; }
+
     [Description("True for a sibling that is a tombstone or has expired.")]
     public bool? Deleted { get; set; }
 
@@ -49,6 +52,9 @@ internal sealed record SiblingResponse
 
     [Description("The value in base64, if it is not valid UTF-8.")]
     public string? Value64 { get; set; }
+
+    [Description("With json=true, replaces value if that is valid JSON.")]
+    public object? Json { get; set; }
 
     [Description("True for a sibling that is a tombstone or has expired.")]
     public bool? Deleted { get; set; }
@@ -191,6 +197,9 @@ internal sealed record MultiResponseEntry
 
     [Description("The value in base64, if it is not valid UTF-8.")]
     public string? Value64 { get; set; }
+
+    [Description("With json=true, replaces value if that is valid JSON.")]
+    public object? Json { get; set; }
 
     [Description("True for a sibling that is a tombstone or has expired.")]
     public bool? Deleted { get; set; }

@@ -85,6 +85,9 @@ internal sealed record OperationResponse
     [Description("The value in base64, instead of value.")]
     public string? Value64 { get; set; }
 
+    [Description("With json=true, replaces value if that is valid JSON.")]
+    public object? Json { get; set; }
+
     [Description("The content type of the value.")]
     public string? ContentType { get; set; }
 

@@ -29,6 +29,7 @@ public static class HttpDoor
         var sender = HttpClients.SenderOf(http);
         var node = sender.Node;
         var limit = timeout ?? node.Context.Settings.RequestTimeout;
+        var idempotent = IdempotentWrite.Of(http, request);
         if (!node.Context.Access.IsOff)
         {
             if (node.Context.Access.Policy is null) return Task.FromResult<ClientReply>(WaitingForRing(node));
@@ -37,7 +38,8 @@ public static class HttpDoor
         }
 
         var isLargePut = request is Put { Value.Length: >= Admission.LargeBytes };
-        return sender.SendAsync(request, limit, upload: isLargePut ? http.Features.Get<RequestBody.Reservation>() : null);
+        var upload = isLargePut ? http.Features.Get<RequestBody.Reservation>() : null;
+        return sender.SendAsync(request, limit, idempotent is null ? null : idempotent.SendAsync, upload);
     }
 
     /// <summary>Adds the headers that describe the versions of a key.</summary>

@@ -11,7 +11,7 @@ internal static class FoundResponse
 
     private const string BytesType = "application/octet-stream";
 
-    public static Task SendAsync(HttpContext http, Get get, Found found)
+    public static Task SendAsync(HttpContext http, Get get, Found found, ValueFormat format)
     {
         var only = found.Versions is [var single] ? single : null;
         var isRaw = only is not null && WantsBytes(http.Request, only.ContentType);
@@ -39,7 +39,7 @@ internal static class FoundResponse
         }
 
         var status = only is null ? StatusCodes.Status300MultipleChoices : StatusCodes.Status200OK;
-        return HttpDoor.JsonAsync(http, status, RowJson.Object(json => RowJson.Row(json, get.Key, found, withContentType: false)));
+        return HttpDoor.JsonAsync(http, status, RowJson.Object(json => RowJson.Row(json, get.Key, found, withContentType: false, format)));
     }
 
     /// <summary>

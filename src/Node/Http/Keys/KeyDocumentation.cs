@@ -13,8 +13,18 @@ internal static class KeyDocumentation
     public static readonly ApiParameter Deadline = new("timeout", "The request timeout in milliseconds.", ApiType.Integer);
     public static readonly ApiParameter Ttl = new("ttl", "The TTL in seconds, with up to three decimal places.", ApiType.Number);
     public static readonly ApiParameter Holder = new("holder", "The holder ID: 32 hexadecimal digits.");
-    public static readonly ApiParameter WriteIdHeader =
-        Header("X-AkkaKv-Write-Id", "Makes the write idempotent: 32 hexadecimal digits, '-' and a number. Append ';retry' on a retry.");
+    public static readonly ApiParameter AsJson =
+        new("json", "Return each value that is valid JSON in the field json, instead of as a string in value.", ApiType.Boolean);
+
+    public static readonly ApiParameter IdempotencyKeyHeader = Header(
+        IdempotentWrite.Header,
+        "A unique string, such as a UUID. For 24 hours, repeating the request on any node does not apply it again. Strong keys only.");
+
+    public static readonly ApiParameter WriteIdHeader = Header(
+        KvRequest.WriteIdHeader,
+        "Identifies the write across retries: 32 hexadecimal digits, '-' and the Unix time in milliseconds times 65,536, which must "
+        + "increase with each write. Append ';retry' on a retry. Puts and deletes of ordinary keys accept any number. After StaleWrite, "
+        + "nothing was written: use a new ID whose number exceeds the error's stamp.");
 
     public static readonly ApiParameter[] Conditions =
     [
@@ -22,12 +32,13 @@ internal static class KeyDocumentation
         Header("If-Match", "Write only if the key has this ETag; * matches any value."),
         Header("If-None-Match", "Must be *. Write only if the key does not exist."),
         Header(KvRequest.ContextHeader, "The context of a read. The write supersedes exactly the versions that the read returned."),
+        IdempotencyKeyHeader,
         WriteIdHeader,
     ];
 
     public static readonly ApiParameter[] ReadParameters =
     [
-        R, Strict, Replicas, Deadline,
+        R, Strict, Replicas, Deadline, AsJson,
         Header(KvRequest.ContextHeader, "A context from an earlier response. The result is at least as recent."),
         Header("If-None-Match", "Return 304 if the key still has this ETag."),
     ];

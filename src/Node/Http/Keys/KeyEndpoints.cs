@@ -86,7 +86,7 @@ internal static class KeyEndpoints
         switch (reply)
         {
             case Found found:
-                return FoundResponse.SendAsync(http, (Get)message, found);
+                return FoundResponse.SendAsync(http, (Get)message, found, request.ValueFormat);
             case NotFound notFound:
                 HttpDoor.Describe(http, MissingKeyContext.ForRead(http, message.Key, notFound), "", "", notFound.Replicas);
                 if (notFound.IsSloppy) http.Response.Headers[FoundResponse.SloppyHeader] = "true";

@@ -24,19 +24,20 @@ internal sealed class KvRequest
     /// </summary>
     public const string PrefixLengthHeader = "X-AkkaKv-Prefix-Length";
 
-    private const string WriteIdHeader = "X-AkkaKv-Write-Id";
+    public const string WriteIdHeader = "X-AkkaKv-Write-Id";
 
     private static readonly string[] PutParameters = ["key", "value", "w", "strict", "timeout", "version", "replicas", "ttl"];
     private static readonly string[] DeleteParameters = ["key", "w", "strict", "timeout", "version", "replicas"];
-    private static readonly string[] GetParameters = ["key", "r", "timeout", "strict", "replicas"];
+    private static readonly string[] GetParameters = ["key", "r", "timeout", "strict", "replicas", "json"];
     private static readonly string[] AddParameters = ["key", "by", "ttl", "timeout", "version"];
     private static readonly string[] UpdateParameters = ["key", "w", "strict", "timeout", "replicas", "ttl"];
     private static readonly string[] AcquireParameters = ["key", "ttl", "holder", "token", "name", "wait", "timeout"];
     private static readonly string[] ReleaseParameters = ["key", "holder", "timeout"];
-    private static readonly string[] WatchParameters = ["key", "prefix", "existing", "values", "resume"];
-    private static readonly string[] ListParameters = ["prefix", "order", "from", "until", "values", "limit", "cursor", "r", "timeout"];
+    private static readonly string[] WatchParameters = ["key", "prefix", "existing", "values", "json", "resume"];
+    private static readonly string[] ListParameters =
+        ["prefix", "order", "from", "until", "values", "json", "limit", "cursor", "r", "timeout"];
     private static readonly string[] IndexParameters =
-        ["index", "equals", "from", "until", "incomplete", "values", "limit", "cursor", "r", "timeout"];
+        ["index", "equals", "from", "until", "incomplete", "values", "json", "limit", "cursor", "r", "timeout"];
 
     private const int MaximumWaitSeconds = 600;
 
@@ -58,7 +59,7 @@ internal sealed class KvRequest
                 "/kv:add" => AddParameters,
                 UpdateEndpoint.Path => UpdateParameters,
                 "/kv:acquire" => AcquireParameters,
-                TransactionEndpoint.Path => ["timeout"],
+                TransactionEndpoint.Path => ["timeout", "json"],
                 _ => ReleaseParameters,
             }
             : HttpMethods.IsDelete(http.Method) ? DeleteParameters
@@ -85,6 +86,17 @@ internal sealed class KvRequest
             ? TimeSpan.FromMilliseconds(milliseconds)
             : throw new BadHttpInput($"timeout is '{text}'; it must be a number of milliseconds.")
         : null;
+
+    public ValueFormat ValueFormat
+    {
+        get
+        {
+            var format = Flag("json") ? ValueFormat.Json : ValueFormat.Text;
+            return OmitsValues ? ValueFormat.Omitted : format;
+        }
+    }
+
+    private bool OmitsValues => _target.TextOf("values") is not null && !Flag("values");
 
     private bool IsIndexQuery => _target.Parameters.Any(name => name is "index" or "equals");
 
@@ -132,15 +144,19 @@ internal sealed class KvRequest
     public (Get Read, string? Cursor) ReadElementQuery() => (new Get(RequiredKey()) { Timeout = Timeout }, _target.TextOf("cursor"));
 
     /// <summary>Reads the key and the expiry of a collection's part.</summary>
-    public Put ReadElementWrite() => Condition().Kind == WriteConditionKind.None && HeaderOf(ContextHeader) is null
-        ? new(RequiredKey(), Array.Empty<byte>())
+    public Put ReadElementWrite()
+    {
+        if (Condition().Kind != WriteConditionKind.None || HeaderOf(ContextHeader) is not null)
+            throw new BadHttpInput("A part of a collection accepts no condition or context header.");
+        if (_http.Headers.ContainsKey(IdempotentWrite.Header)) throw new BadHttpInput(IdempotentWrite.UnsupportedRoute);
+        return new Put(RequiredKey(), Array.Empty<byte>())
         {
             Timeout = Timeout,
             TimeToLive = TimeToLive(),
             ExpiresAtUnixMilliseconds = Expiry(),
             WriteId = WriteIdOf(),
-        }
-        : throw new BadHttpInput("A part of a collection accepts no condition or context header.");
+        };
+    }
 
     public Delete ReadDelete() => new(RequiredKey())
     {
@@ -264,7 +280,7 @@ internal sealed class KvRequest
         {
             IsPrefix = prefix is not null,
             IncludesExisting = Flag("existing"),
-            OmitsValues = _target.TextOf("values") is not null && !Flag("values"),
+            OmitsValues = OmitsValues,
             ResumeToken = HeaderOf("Last-Event-ID") is { Length: > 0 } token ? token : _target.TextOf("resume") ?? "",
         };
     }
@@ -279,11 +295,10 @@ internal sealed class KvRequest
             throw new BadHttpInput($"limit is '{text}'; it must be from 1 to 1000.");
         }
 
-        var omitsValues = _target.TextOf("values") is not null && !Flag("values");
-        if (IsIndexQuery) return ReadIndexQuery() with { Limit = limit, OmitsValues = omitsValues };
+        if (IsIndexQuery) return ReadIndexQuery() with { Limit = limit, OmitsValues = OmitsValues };
         var prefix = _target.BytesOf("prefix") ?? [];
         if (!IsInKeyOrder())
-            return new Scan { Cursor = Cursor(""), Limit = limit, Timeout = Timeout, Prefix = prefix, OmitsValues = omitsValues };
+            return new Scan { Cursor = Cursor(""), Limit = limit, Timeout = Timeout, Prefix = prefix, OmitsValues = OmitsValues };
         var range = new KeyBounds(_target.BytesOf("from"), _target.BytesOf("until"))
             .Intersect(new KeyBounds(Cursor(ListingEndpoint.KeyCursorPrefix), default));
         return new ListKeys
@@ -292,7 +307,7 @@ internal sealed class KvRequest
             From = range.From,
             Until = range.Until,
             Limit = limit,
-            OmitsValues = omitsValues,
+            OmitsValues = OmitsValues,
             R = Level("r"),
             Timeout = Timeout,
         };

@@ -18,6 +18,7 @@ internal static class ListingEndpoint
     public static async Task HandleAsync(HttpContext http, KvRequest request)
     {
         var listing = request.ReadListing();
+        var format = request.ValueFormat;
         var reply = listing is Scan scan
             ? await ListingPage.ReadAsync(http, scan).ConfigureAwait(false)
             : await HttpDoor.AskAsync(http, listing, listing.Timeout).ConfigureAwait(false);
@@ -26,25 +27,25 @@ internal static class ListingEndpoint
         if (listing is QueryIndex && request.PlusNote.Length > 0) http.Response.Headers["X-AkkaKv-Warning"] = request.PlusNote;
         await (reply switch
         {
-            KeyPage page => SendAsync(http, listing, page.Rows, listing is QueryIndex ? IndexCursorPrefix : KeyCursorPrefix, page.Next),
-            ScanPage page => SendAsync(http, listing, page.Rows, "", page.Cursor),
+            KeyPage page =>
+                SendAsync(http, listing, format, page.Rows, listing is QueryIndex ? IndexCursorPrefix : KeyCursorPrefix, page.Next),
+            ScanPage page => SendAsync(http, listing, format, page.Rows, "", page.Cursor),
             _ => HttpDoor.FailAsync(http, (RequestFailure)reply),
         }).ConfigureAwait(false);
     }
 
     private static async Task SendAsync(
-        HttpContext http, IListing listing, ImmutableArray<ScanRow> rows, string cursorPrefix, ReadOnlyMemory<byte> cursor)
+        HttpContext http, IListing listing, ValueFormat format, ImmutableArray<ScanRow> rows, string cursorPrefix, ReadOnlyMemory<byte> cursor)
     {
         if (!cursor.IsEmpty) http.Response.Headers["X-AkkaKv-Cursor"] = cursorPrefix + Base64Url.EncodeToString(cursor.Span);
         http.Response.ContentType = "application/x-ndjson";
         PageGate.SandboxValue(http.Response);
-        var withValues = !listing.OmitsValues;
         using var lines = new MemoryStream();
         foreach (var row in rows)
         {
             lines.Write(RowJson.Object(json =>
             {
-                RowJson.Row(json, row.Key, row.Row, withContentType: true, withValues);
+                RowJson.Row(json, row.Key, row.Row, withContentType: true, format);
                 if (listing is IOrderedListing) json.WriteString("etag", row.Row.ETag);
             }));
             lines.WriteByte((byte)'\n');

@@ -14,7 +14,7 @@ internal static class MultiEndpoints
     public static HttpRoute[] Routes =>
     [
         new($"POST {GetPath}", RouteRule.Keys, (http, _) => GetAsync(http), () => new(
-            "getMany", "Read up to 1,000 keys", [R, Strict, Deadline],
+            "getMany", "Read up to 1,000 keys", [R, Strict, Deadline, AsJson],
             ApiResult.Ok<MultiResponse>("One result per key."), Invalid, TooLarge, Unavailable)
         {
             Body = ApiContent.Json<MultiGetBody>(),
@@ -28,11 +28,16 @@ internal static class MultiEndpoints
         }),
     ];
 
-    private static Task GetAsync(HttpContext http) => HandleAsync(http, new MultiRequestReader(http.Request, GetPath).ReadGetAsync());
+    private static Task GetAsync(HttpContext http)
+    {
+        var reader = new MultiRequestReader(http.Request, GetPath);
+        return HandleAsync(http, reader.ValueFormat, reader.ReadGetAsync());
+    }
 
-    private static Task PutAsync(HttpContext http) => HandleAsync(http, new MultiRequestReader(http.Request, PutPath).ReadPutAsync());
+    private static Task PutAsync(HttpContext http) =>
+        HandleAsync(http, ValueFormat.Omitted, new MultiRequestReader(http.Request, PutPath).ReadPutAsync());
 
-    private static async Task HandleAsync<T>(HttpContext http, Task<T> reading)
+    private static async Task HandleAsync<T>(HttpContext http, ValueFormat format, Task<T> reading)
         where T : MultiRequest
     {
         var request = await reading.ConfigureAwait(false);
@@ -40,7 +45,7 @@ internal static class MultiEndpoints
         {
             case MultiReply multi:
                 PageGate.SandboxValue(http.Response);
-                var body = RowJson.Object(json => Write(http, json, request, multi));
+                var body = RowJson.Object(json => Write(http, json, request, multi, format));
                 await HttpDoor.JsonAsync(http, StatusCodes.Status200OK, body).ConfigureAwait(false);
                 break;
             case RequestFailure failure:
@@ -49,27 +54,27 @@ internal static class MultiEndpoints
         }
     }
 
-    private static void Write(HttpContext http, Utf8JsonWriter json, MultiRequest request, MultiReply multi)
+    private static void Write(HttpContext http, Utf8JsonWriter json, MultiRequest request, MultiReply multi, ValueFormat format)
     {
         json.WriteNumber("failures", multi.Failures);
         json.WriteStartArray("replies");
         for (var index = 0; index < multi.Replies.Length; index++)
         {
             json.WriteStartObject();
-            Write(http, json, request.Requests[index].Key, multi.Replies[index]);
+            Write(http, json, request.Requests[index].Key, multi.Replies[index], format);
             json.WriteEndObject();
         }
 
         json.WriteEndArray();
     }
 
-    private static void Write(HttpContext http, Utf8JsonWriter json, ReadOnlyMemory<byte> key, ClientReply reply)
+    private static void Write(HttpContext http, Utf8JsonWriter json, ReadOnlyMemory<byte> key, ClientReply reply, ValueFormat format)
     {
         switch (reply)
         {
             case Found found:
                 json.WriteNumber("status", found.Versions.Length == 1 ? StatusCodes.Status200OK : StatusCodes.Status300MultipleChoices);
-                RowJson.Row(json, key, found, withContentType: true);
+                RowJson.Row(json, key, found, withContentType: true, format);
                 Describe(json, found.Context, found.ETag, version: "");
                 if (found.IsSloppy) json.WriteBoolean("sloppy", true);
                 break;

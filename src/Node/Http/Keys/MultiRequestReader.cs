@@ -14,7 +14,7 @@ namespace AkkaKv.Node;
 /// </summary>
 internal sealed class MultiRequestReader
 {
-    private static readonly string[] GetParameters = ["r", "strict", "timeout"];
+    private static readonly string[] GetParameters = ["r", "strict", "timeout", "json"];
     private static readonly string[] PutParameters = ["w", "strict", "timeout", "ttl"];
     private static readonly string[] KeyNames = ["key", "key64", "context"];
     private static readonly string[] ValueNames = ["value", "value64", "contentType", "ttl"];
@@ -32,9 +32,11 @@ internal sealed class MultiRequestReader
         _target = target;
     }
 
+    public ValueFormat ValueFormat => Flag("json") ? ValueFormat.Json : ValueFormat.Text;
+
     public async Task<MultiGet> ReadGetAsync()
     {
-        var (r, isStrict) = (Level("r", GetParameters), Strict());
+        var (r, isStrict) = (Level("r", GetParameters), Flag("strict"));
         var gets = await ReadAsync("keys", entry => entry.ValueKind == JsonValueKind.String
             ? new Get(Text(entry, "the key")!) { R = r, IsStrict = isStrict }
             : new Get(BytesOf(Checked(entry, KeyNames), "key")) { R = r, IsStrict = isStrict, Context = ContextOf(entry) })
@@ -45,7 +47,7 @@ internal sealed class MultiRequestReader
     public async Task<MultiPut> ReadPutAsync()
     {
         var w = Level("w", PutParameters);
-        var isStrict = Strict();
+        var isStrict = Flag("strict");
         var defaultTtl = TtlParameter.Parse(_target.TextOf("ttl"));
         var writes = await ReadAsync(
             "writes", entry => (Write(Checked(entry, WriteNames), w, isStrict, defaultTtl), HasEmptyContext(entry))).ConfigureAwait(false);
@@ -122,11 +124,11 @@ internal sealed class MultiRequestReader
             ? TimeSpan.FromMilliseconds(milliseconds)
         : throw new BadHttpInput($"timeout is '{text}'; it must be a number of milliseconds.");
 
-    private bool Strict() => _target.TextOf("strict") switch
+    private bool Flag(string name) => _target.TextOf(name) switch
     {
         null or "false" => false,
         "true" or "" => true,
-        var text => throw new BadHttpInput($"strict is '{text}'; it must be true or false."),
+        var text => throw new BadHttpInput($"{name} is '{text}'; it must be true or false."),
     };
 
     private Consistency Level(string name, string[] known)

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text.Json;
+using System.Text.Unicode;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -33,12 +34,12 @@ internal static class RowJson
     }
 
     /// <summary>Writes a key with its value, or with its siblings.</summary>
-    public static void Row(Utf8JsonWriter json, ReadOnlyMemory<byte> key, Found found, bool withContentType, bool withValues = true)
+    public static void Row(Utf8JsonWriter json, ReadOnlyMemory<byte> key, Found found, bool withContentType, ValueFormat format)
     {
         ApiJson.WriteBytes(json, "key", key.Span);
         if (found.Versions.Length == 1)
         {
-            Version(json, found.Versions[0], withContentType, withValues);
+            Version(json, found.Versions[0], withContentType, format);
             return;
         }
 
@@ -46,15 +47,47 @@ internal static class RowJson
         foreach (var version in found.Versions)
         {
             json.WriteStartObject();
-            Version(json, version, withContentType, withValues);
+            Version(json, version, withContentType, format);
             json.WriteEndObject();
         }
 
         json.WriteEndArray();
     }
 
+    public static void Value(Utf8JsonWriter json, ReadOnlySpan<byte> value, ValueFormat format)
+    {
+        if (format == ValueFormat.Omitted) return;
+        if (format == ValueFormat.Text || !IsJson(value))
+        {
+            ApiJson.WriteBytes(json, "value", value);
+            return;
+        }
+
+        // A line break would end a row of a listing or an event of a watch. In valid JSON, it can only be whitespace between tokens.
+        var line = value.ToArray().AsSpan();
+        line.Replace((byte)'\n', (byte)' ');
+        line.Replace((byte)'\r', (byte)' ');
+        json.WritePropertyName("json");
+        json.WriteRawValue(line, skipInputValidation: true);
+    }
+
     /// <summary>The remaining TTL of a value in seconds, with millisecond precision.</summary>
     public static decimal SecondsOf(VersionedValue version) => (decimal)(version.TimeToLive?.TotalMilliseconds ?? 0) / 1000;
+
+    /// <summary>True for exactly one JSON value, within the reader's default depth of 64.</summary>
+    private static bool IsJson(ReadOnlySpan<byte> value)
+    {
+        if (!Utf8.IsValid(value)) return false;
+        var reader = new Utf8JsonReader(value);
+        try
+        {
+            return reader.Read() && reader.TrySkip() && !reader.Read();
+        }
+        catch (JsonException)
+        {
+            return false;
+        }
+    }
 
     private static (Utf8JsonWriter, ArrayBufferWriter<byte>) NewWriter()
     {
@@ -62,10 +95,10 @@ internal static class RowJson
         return (new Utf8JsonWriter(buffer, ApiJson.WriterOptions), buffer);
     }
 
-    private static void Version(Utf8JsonWriter json, VersionedValue version, bool withContentType, bool withValues)
+    private static void Version(Utf8JsonWriter json, VersionedValue version, bool withContentType, ValueFormat format)
     {
         if (version.IsDeleted) json.WriteBoolean("deleted", true);
-        else if (withValues) ApiJson.WriteBytes(json, "value", version.Value.Span);
+        else Value(json, version.Value.Span, format);
         json.WriteString("version", version.Version);
         if (version.ExpiresAtUnixMilliseconds is { } end)
         {

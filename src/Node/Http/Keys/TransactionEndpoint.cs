@@ -11,7 +11,7 @@ internal static class TransactionEndpoint
     public const string Path = "/kv:txn";
 
     public static HttpRoute Route => new($"POST {Path}", RouteRule.Keys, HandleAsync, () => new(
-        "transact", "Run a transaction on strong keys", [Deadline, WriteIdHeader],
+        "transact", "Run a transaction on strong keys", [Deadline, AsJson, IdempotencyKeyHeader, WriteIdHeader],
         [ApiResult.Ok<TransactionResponse>("The transaction has committed."), .. WriteErrors])
     {
         Body = ApiContent.Json<TransactionBody>(),
@@ -19,7 +19,9 @@ internal static class TransactionEndpoint
 
     private static async Task HandleAsync(HttpContext http, NodeParts node)
     {
-        var request = await ReadAsync(http, node).ConfigureAwait(false);
+        var parsed = new KvRequest(http.Request, Path);
+        var format = parsed.ValueFormat;
+        var request = await ReadAsync(parsed, node).ConfigureAwait(false);
         var reply = await HttpDoor.AskAsync(http, request, request.Timeout).ConfigureAwait(false);
         if (reply is not Transacted done)
         {
@@ -28,14 +30,14 @@ internal static class TransactionEndpoint
         }
 
         PageGate.SandboxValue(http.Response);
-        await RespondAsync(http, request, done).ConfigureAwait(false);
+        await RespondAsync(http, request, done, format).ConfigureAwait(false);
     }
 
-    private static async Task<Transact> ReadAsync(HttpContext http, NodeParts node)
+    private static async Task<Transact> ReadAsync(KvRequest request, NodeParts node)
     {
         try
         {
-            return await new KvRequest(http.Request, Path).ReadTransactionAsync().ConfigureAwait(false);
+            return await request.ReadTransactionAsync().ConfigureAwait(false);
         }
         catch (BadHttpInput e)
         {
@@ -44,7 +46,7 @@ internal static class TransactionEndpoint
         }
     }
 
-    private static async Task RespondAsync(HttpContext http, Transact request, Transacted done)
+    private static async Task RespondAsync(HttpContext http, Transact request, Transacted done, ValueFormat format)
     {
         // The results repeat the keys, so those of a large request are sent in parts.
         var partBytes = TransactionLimits.IsLarge(request) ? ResponseBody.PartBytes : int.MaxValue;
@@ -55,7 +57,7 @@ internal static class TransactionEndpoint
         for (var index = 0; index < done.Results.Length; index++)
         {
             if (index > 0) part.Write(","u8);
-            part.Write(RowJson.Object(json => Write(json, request.Operations[index], done.Results[index])));
+            part.Write(RowJson.Object(json => Write(json, request.Operations[index], done.Results[index], format)));
             if (part.WrittenCount < partBytes) continue;
             await http.Response.Body.WriteAsync(part.WrittenMemory, http.RequestAborted).ConfigureAwait(false);
             part.ResetWrittenCount();
@@ -66,12 +68,12 @@ internal static class TransactionEndpoint
         else await ResponseBody.SendAsync(http, part.WrittenMemory, followsWrite: !request.IsReadOnly).ConfigureAwait(false);
     }
 
-    private static void Write(Utf8JsonWriter json, ClientRequest operation, OperationResult result)
+    private static void Write(Utf8JsonWriter json, ClientRequest operation, OperationResult result, ValueFormat format)
     {
         ApiJson.WriteBytes(json, "key", operation.Key.Span);
         json.WriteBoolean("exists", result.Exists);
         if (result.Exists) json.WriteString("version", result.Version);
-        if (result.Exists && operation is Get or Add) ApiJson.WriteBytes(json, "value", result.Value.Span);
+        if (result.Exists && operation is Get or Add) RowJson.Value(json, result.Value.Span, format);
         if (result.ContentType.Length > 0) json.WriteString("contentType", result.ContentType);
         if (result.ExpiresAtUnixMilliseconds is { } end) json.WriteString("expiresAt", ApiJson.FormatTime(end));
     }

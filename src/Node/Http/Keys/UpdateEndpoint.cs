@@ -11,7 +11,7 @@ internal static class UpdateEndpoint
     public static HttpRoute Route => new($"POST {Path}", RouteRule.Keys, HandleAsync, () => new(
         "update", "Change a counter, set or map",
         [
-            Key.AsRequired(), W, Strict, Replicas, Ttl, Deadline, WriteIdHeader,
+            Key.AsRequired(), W, Strict, Replicas, Ttl, Deadline, IdempotencyKeyHeader, WriteIdHeader,
             ApiParameter.Header(KvRequest.ContextHeader, "The context of a read. Removals apply only to what that read returned."),
         ],
         ApiResult.Ok("The value after the update: an integer, an array or an object.", "application/json") with

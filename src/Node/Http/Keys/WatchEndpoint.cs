@@ -10,13 +10,13 @@ internal sealed class WatchEndpoint : WatchResponse
     public const string Path = "/kv:watch";
 
     private readonly bool _isEventSource;
-    private readonly bool _withValues;
+    private readonly ValueFormat _format;
 
-    private WatchEndpoint(HttpContext http, WatchKeys request)
-        : base(http, request)
+    private WatchEndpoint(HttpContext http, KvRequest request)
+        : base(http, request.ReadWatch())
     {
         _isEventSource = http.Request.Headers.Accept.ToString().Contains(ServerSentEvents.ContentType, StringComparison.OrdinalIgnoreCase);
-        _withValues = !request.OmitsValues;
+        _format = request.ValueFormat;
     }
 
     protected override string ContentType => ServerSentEvents.ContentType;
@@ -28,6 +28,7 @@ internal sealed class WatchEndpoint : WatchResponse
             new("prefix", "Watch all keys that start with these bytes. Specify either key or prefix."),
             new("existing", "Send the existing keys first. Ignored when resuming.", ApiType.Boolean),
             new("values", "Set to false to omit the values.", ApiType.Boolean),
+            AsJson,
             new("resume", "The ID of the last event that was processed, from any node."),
             Header("Last-Event-ID", "Like resume, which it overrides."),
         ],
@@ -44,7 +45,7 @@ internal sealed class WatchEndpoint : WatchResponse
     /// <summary>An EventSource reconnects after a stream that has ended, but never after an error status.</summary>
     protected override bool IsSentInStream(RequestFailure rejection) => _isEventSource && rejection.IsTransient;
 
-    protected override ReadOnlyMemory<byte> Encode(ClientReply reply) => ServerSentEvents.Encode(reply, _withValues, isFirst: !HasStarted);
+    protected override ReadOnlyMemory<byte> Encode(ClientReply reply) => ServerSentEvents.Encode(reply, _format, isFirst: !HasStarted);
 
-    private static Task HandleAsync(HttpContext http) => new WatchEndpoint(http, new KvRequest(http.Request, Path).ReadWatch()).SendAsync();
+    private static Task HandleAsync(HttpContext http) => new WatchEndpoint(http, new KvRequest(http.Request, Path)).SendAsync();
 }

@@ -44,6 +44,17 @@ public sealed class WatchEndpointTests(SharedCluster shared) : IDisposable
     }
 
     [Fact]
+    public async Task Json_value_with_line_breaks_should_stay_in_one_event()
+    {
+        await shared.Http.PutAsync($"/kv/{_prefix}a?w=all", "{\r\n\n\"n\":1}\n");
+
+        await using var events = await OpenAsync(shared.Cluster[0], $"prefix={_prefix}&existing=true&json=true");
+
+        var put = (await events.UntilAsync(item => item.EventType == "caught-up"))[0];
+        Assert.Equal(1, JsonElement.Parse(put.Data).GetProperty("json").GetProperty("n").GetInt32());
+    }
+
+    [Fact]
     public async Task Last_event_id_should_resume_at_another_node_without_a_new_listing()
     {
         string id;
@@ -64,7 +75,7 @@ public sealed class WatchEndpointTests(SharedCluster shared) : IDisposable
     public async Task Watchers_that_get_the_same_events_should_share_their_encoding()
     {
         var batch = new WatchBatch([new KeyDeleted("a"u8.ToArray())], "first");
-        static ReadOnlyMemory<byte> Encode(WatchBatch batch) => ServerSentEvents.Encode(batch, withValues: true, isFirst: false);
+        static ReadOnlyMemory<byte> Encode(WatchBatch batch) => ServerSentEvents.Encode(batch, ValueFormat.Text, isFirst: false);
 
         await Eventually.HoldsAsync(() => Encode(batch).Equals(Encode(batch with { })), "an equal batch is not encoded again");
 

@@ -73,6 +73,8 @@ public sealed class OpenApiResponseTests : IAsyncLifetime, IAsyncDisposable
         await CheckAsync(409, "POST /kv:update?key=a", """{"map":{"put":{"apple":3},"remove":["pear"]}}""");
         await CheckAsync(200, "GET /cluster/explain?key=visits");
         await CheckAsync(200, "GET /kv");
+        await CheckAsync(200, "GET /kv?json=true");
+        await CheckAsync(200, "POST /kv:get?json=true", """{"keys":["a","cart","tags"]}""");
         await CheckAsync(200, "GET /kv?values=false");
     }
 
