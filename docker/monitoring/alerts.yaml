@@ -91,9 +91,17 @@ groups:
           summary: "Anti-entropy on {{ $labels.instance }} has not checked some partitions for {{ $value | humanizeDuration }}"
           description: "Run `akkakv repair` to see what is blocking it."
 
-      # Assumes daily backups. The metric is absent until the first backup has succeeded.
+      # Both backup alerts assume daily backups. For a cluster that needs none, give its scrape targets the label backups="off".
+      - alert: AkkaKvNeverBackedUp
+        expr: count by (job) (akkakv_ring_failures_survivable{backups!="off"}) unless on (job) akkakv_backup_age_seconds
+        for: 26h
+        labels: { severity: warning }
+        annotations:
+          summary: No backup of this cluster has ever succeeded
+          description: Schedule `akkakv backup create`, or check its output. If the cluster needs no backups, label its scrape targets with backups="off".
+
       - alert: AkkaKvBackupIsOld
-        expr: min by (job) (akkakv_backup_age_seconds) > 26 * 3600
+        expr: min by (job) (akkakv_backup_age_seconds{backups!="off"}) > 26 * 3600
         for: 5m
         labels: { severity: warning }
         annotations:
