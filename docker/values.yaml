@@ -1,4 +1,8 @@
-# See docs/operate/kubernetes.md. There is no replica count: a new cluster starts with three nodes, and no upgrade changes their number.
+# See docs/operate/kubernetes.md.
+
+# The number of nodes in a new cluster, across all zones. The default is 3. No upgrade changes the number of nodes, because a node must
+# leave the ring before its pod is removed.
+replicaCount: null
 
 # The prefix of all object names. The default is the release name, followed by "-akkakv" unless it already contains that word.
 fullnameOverride: ""
@@ -7,11 +11,47 @@ image:
   repository: akkakv
   # The default is the chart's appVersion. Quote a tag such as "1.0" or "007", which YAML would read as another number.
   tag: ""
+  pullPolicy: IfNotPresent
 imagePullSecrets: []
 
 # Three or more values of the node label topology.kubernetes.io/zone. Each gets a StatefulSet, and the replicas of a key are placed in
 # different zones. Without zones, only a cluster of three nodes survives the loss of a zone.
 zones: []
+
+# The data center of this release's nodes. Set it before the first start; the default is dc1.
+dataCenter: ""
+# For a release that joins another's cluster: that cluster's seed nodes, as host:port and in the same order.
+seedNodes: []
+networkPolicy:
+  # Network policy peers that may reach the Akka and lane ports, such as the nodes of another data center: [{ ipBlock: { cidr: ... } }].
+  extraPeers: []
+
+# The following values are merged into the nodes' defaults, and null removes a key.
+# The defaults are requests of 1 CPU and 1Gi, and a memory limit of 2Gi. The node derives its memory budget from that limit.
+resources: {}
+extraEnv: []
+topologySpreadConstraints: []
+# By default, each node needs a machine of its own. The jobs inherit only nodeAffinity.
+affinity: {}
+# The jobs inherit these.
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+podLabels: {}
+podAnnotations: {}
+# On OpenShift, set runAsUser, runAsGroup and fsGroup to null.
+podSecurityContext: {}
+securityContext: {}
+
+# Added to every object. The pods get the labels too.
+commonLabels: {}
+commonAnnotations: {}
+
+# The nodes' account. The chart lets it read and scale the cluster's StatefulSets.
+serviceAccount:
+  create: true
+  name: ""
+  annotations: {}
 
 autoscale:
   enabled: false
@@ -31,16 +71,32 @@ small: false
 
 tls:
   enabled: true
+  # A secret with tls.crt, tls.key and ca.crt, instead of NAME-tls.
+  existingSecret: ""
   # Lets cert-manager issue and renew the certificate.
   certManager:
     enabled: false
     # An issuer that serves only this cluster, such as { kind: Issuer, name: shop-ca }. By default, the chart creates a CA.
     issuerRef: {}
 
-# Requires clients to log in, and creates the administrator "root". It needs TLS.
+adminToken:
+  # A secret with the key "token", instead of NAME-admin.
+  existingSecret: ""
+
+# Requires clients to log in. It needs TLS. After each installation and upgrade, a job creates the administrator "root" and the applications.
+# Like "backup", this section also accepts resources, extraEnv, affinity and the inherited pod values, which then apply only to its job.
 users:
   enabled: true
-  # A patch for the job that creates the user, such as { spec: { template: { spec: { tolerations: [{ operator: Exists }] } } } }.
+  # A secret with the key "password" for root, instead of NAME-root.
+  existingSecret: ""
+  # The job adds missing users and sets these grants. It never changes a password, or removes a user or a grant.
+  #   applications:
+  #     - name: shop
+  #       existingSecret: shop-login    # with the key "password"
+  #       grants: [{ right: write, prefix: cart/ }, { right: read, prefix: "" }]
+  applications: []
+  serviceAccount: { create: false, name: "", annotations: {} }
+  # A patch for the job, such as { spec: { backoffLimit: 3 } }.
   job: {}
 
 # Generates each of the secrets NAME-admin, NAME-root and NAME-tls that does not exist: true, false or auto. 'helm template' and Argo CD
@@ -51,10 +107,18 @@ secrets:
 redis:
   enabled: false
 
-# Scheduled backups to S3. The secret NAME-backup must contain the target and its credentials.
+# Scheduled backups to S3.
 backup:
   enabled: false
-  # A patch for the CronJob, such as { spec: { schedule: "0 3 * * *" } }.
+  # In UTC. The default is every six hours. The job keeps 28 backups.
+  schedule: ""
+  # s3://bucket/prefix. The default is BACKUP_TARGET in the secret.
+  target: ""
+  # A secret with the job's environment variables, such as AWS_ACCESS_KEY_ID, instead of NAME-backup. With a target, it is optional.
+  existingSecret: ""
+  # An account with a role for the bucket, as with the annotation eks.amazonaws.com/role-arn.
+  serviceAccount: { create: false, name: "", annotations: {} }
+  # A patch for the CronJob, such as { spec: { suspend: true } }.
   cronJob: {}
 
 # Objects for the Prometheus Operator.
@@ -62,6 +126,8 @@ monitoring:
   podMonitor: false
   # The rules cover all clusters that a Prometheus scrapes, so enable them in only one release.
   prometheusRule: false
+  # false turns off the backup alerts for this cluster: the PodMonitor then labels its metrics with backups="off".
+  backupAlerts: true
   # The labels by which your Prometheus selects these objects.
   labels: {}
 
@@ -84,12 +150,8 @@ declarations: []
 # Node settings without the prefix "akkakv.", with dotted or nested keys, such as { autoscale.cpu-percent.high: 60 }.
 settings: {}
 
-# Patches for the StatefulSets and the client service. Maps are merged, so are lists whose items have names, and null removes a key:
-#   statefulSet:
-#     spec:
-#       template:
-#         spec:
-#           priorityClassName: databases
-#           containers: [{ name: akkakv, resources: { requests: { memory: 8Gi }, limits: { memory: 8Gi } } }]
+# Patches for the StatefulSets and the client service, which are applied last. Maps are merged, so are lists whose items have names, and
+# null removes a key:
+#   service: { metadata: { annotations: { example.net/internal: "true" } }, spec: { type: LoadBalancer } }
 statefulSet: {}
 service: {}

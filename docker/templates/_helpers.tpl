@@ -30,8 +30,19 @@
 {{- $names | join "," | default (include "akkakv.name" .) -}}
 {{- end -}}
 
+{{/* The name of a secret. Arguments: the root context, and "admin", "root" or "tls". */}}
+{{- define "akkakv.secret" -}}
+{{- include "akkakv.existingSecret" . | default (printf "%s-%s" (include "akkakv.name" (index . 0)) (index . 1)) -}}
+{{- end -}}
+
+{{/* Like akkakv.secret, but empty unless the values name the secret. */}}
+{{- define "akkakv.existingSecret" -}}
+{{- $values := (index . 0).Values -}}
+{{- (get (dict "admin" $values.adminToken "root" $values.users "tls" $values.tls) (index . 1) | default dict).existingSecret | default "" -}}
+{{- end -}}
+
 {{/*
-The text of a file in kubernetes/, with the names, the image and the domain of this release. Every selector also gets the instance label,
+The text of a file in kubernetes/, with the names, secrets, image and domain of this release. Every selector also gets the instance label,
 so that several releases can share a namespace. Arguments: the root context and the path.
 */}}
 {{- define "akkakv.read" -}}
@@ -40,7 +51,11 @@ so that several releases can share a namespace. Arguments: the root context and 
 {{- /* In labels, annotations, commands and the names of the container and the image, "akkakv" is the product and stays. */ -}}
 {{- $text = regexReplaceAll `(app\.kubernetes\.io/name: |- name: |image: )akkakv` $text "${1}<product>" -}}
 {{- $text = regexReplaceAll `akkakv(-client|-akka-client|/| ready| user)` $text "<product>${1}" -}}
+{{- $text = regexReplaceAll `(?m)(name|secretName): akkakv-(admin|root|tls)$` $text "${1}: <secret-${2}>" -}}
 {{- $text = $text | replace "akkakv" (include "akkakv.name" $root) | replace "svc.cluster.local" (printf "svc.%s" $root.Values.clusterDomain) -}}
+{{- range list "admin" "root" "tls" -}}
+  {{- $text = replace (printf "<secret-%s>" .) (include "akkakv.secret" (list $root .) | quote) $text -}}
+{{- end -}}
 {{- $tag := include "akkakv.text" (dig "tag" "" $root.Values.image) | default $root.Chart.AppVersion -}}
 {{- $image := printf "%s:%s" $root.Values.image.repository $tag -}}
 {{- $text = $text | replace "<product>:latest" $image | replace "<product>" "akkakv" -}}
@@ -114,12 +129,34 @@ StatefulSet.
 {{- end -}}
 {{- end -}}
 
+{{/* Adds commonLabels and commonAnnotations, except for keys that the object has. Arguments: the root context and the metadata. */}}
+{{- define "akkakv.addCommonMetadata" -}}
+{{- $values := (index . 0).Values -}}
+{{- $metadata := index . 1 -}}
+{{- range $field, $common := dict "labels" $values.commonLabels "annotations" $values.commonAnnotations -}}
+  {{- $own := get $metadata $field | default dict | deepCopy -}}
+  {{- if $common -}}
+    {{- include "akkakv.addMetadata" (list $metadata $field $common) -}}
+    {{- include "akkakv.addMetadata" (list $metadata $field $own) -}}
+  {{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{/* The metadata of an operator's custom resource, as JSON. Arguments: the root context, the name and any labels. */}}
+{{- define "akkakv.metadata" -}}
+{{- $metadata := dict "name" (index . 1) "namespace" (index . 0).Release.Namespace -}}
+{{- range slice . 2 }}{{ $_ := set $metadata "labels" (deepCopy .) }}{{ end -}}
+{{- include "akkakv.addCommonMetadata" (list (index . 0) $metadata) -}}
+{{- toJson $metadata -}}
+{{- end -}}
+
 {{/* Prints an object as a YAML document, with the namespace and the labels of this release. Arguments: the root context and the object. */}}
 {{- define "akkakv.print" -}}
 {{- $root := index . 0 -}}
 {{- $object := index . 1 -}}
 {{- $labels := dict "app.kubernetes.io/name" "akkakv" "app.kubernetes.io/instance" (include "akkakv.name" $root) -}}
 {{- $_ := set $object.metadata "labels" (merge (dict) ($object.metadata.labels | default dict) $labels) -}}
+{{- include "akkakv.addCommonMetadata" (list $root $object.metadata) -}}
 {{- if not (hasPrefix "ValidatingAdmission" $object.kind) -}}
   {{- $_ := set $object.metadata "namespace" $root.Release.Namespace -}}
 {{- end }}

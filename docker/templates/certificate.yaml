@@ -2,9 +2,7 @@
 {{- $name := include "akkakv.name" . }}
 apiVersion: cert-manager.io/v1
 kind: Certificate
-metadata:
-  name: {{ $name }}-tls
-  namespace: {{ .Release.Namespace | quote }}
+metadata: {{ include "akkakv.metadata" (list . (printf "%s-tls" $name)) }}
 spec:
   secretName: {{ $name }}-tls
   dnsNames: {{- include "akkakv.dnsNames" . | nindent 4 }}
@@ -15,18 +13,14 @@ spec:
 ---
 apiVersion: cert-manager.io/v1
 kind: Issuer
-metadata:
-  name: {{ $name }}-self-signed
-  namespace: {{ .Release.Namespace | quote }}
+metadata: {{ include "akkakv.metadata" (list . (printf "%s-self-signed" $name)) }}
 spec:
   selfSigned: {}
 ---
 # Every certificate of this CA lets its holder act as a node, so the CA serves only this cluster.
 apiVersion: cert-manager.io/v1
 kind: Certificate
-metadata:
-  name: {{ $name }}-ca
-  namespace: {{ .Release.Namespace | quote }}
+metadata: {{ include "akkakv.metadata" (list . (printf "%s-ca" $name)) }}
 spec:
   isCA: true
   commonName: {{ $name }}-ca
@@ -38,9 +32,7 @@ spec:
 ---
 apiVersion: cert-manager.io/v1
 kind: Issuer
-metadata:
-  name: {{ $name }}-ca
-  namespace: {{ .Release.Namespace | quote }}
+metadata: {{ include "akkakv.metadata" (list . (printf "%s-ca" $name)) }}
 spec:
   ca:
     secretName: {{ $name }}-ca

@@ -23,6 +23,20 @@
 {{- if and .Values.users.enabled (not .Values.tls.enabled) -}}
   {{- fail "Users need TLS, which protects their passwords. Set tls.enabled=true or users.enabled=false." -}}
 {{- end -}}
+{{- if and .Values.tls.existingSecret .Values.tls.certManager.enabled -}}
+  {{- fail "Set either tls.existingSecret or tls.certManager.enabled, but not both." -}}
+{{- end -}}
+{{- $users := list "root" -}}
+{{- range .Values.users.applications -}}
+  {{- if not $.Values.users.enabled }}{{ fail "users.applications needs users.enabled=true." }}{{ end -}}
+  {{- if has .name $users }}{{ fail (printf "The user %s is already declared. Remove it from users.applications." .name) }}{{ end -}}
+  {{- $users = append $users .name -}}
+{{- end -}}
+{{- with .Values.serviceAccount -}}
+  {{- if and (eq (toString .create) "false") (or (not .name) .annotations) -}}
+    {{- fail "With serviceAccount.create=false, set serviceAccount.name to an existing account, and annotate that account yourself." -}}
+  {{- end -}}
+{{- end -}}
 {{- $sets := include "akkakv.statefulSets" . | splitList "," -}}
 {{- range $sets -}}
   {{- if gt (len .) 52 -}}
@@ -35,5 +49,27 @@
   {{- $isKept := or (has .metadata.name $sets) (eq (get $annotations "helm.sh/resource-policy") "keep") -}}
   {{- if and $isOwn (eq (dig "labels" "app.kubernetes.io/name" "" .metadata) "akkakv") (not $isKept) .spec.replicas -}}
     {{- fail (printf "These values would delete the StatefulSet %s, whose nodes hold data. Keep it until they have left the ring: kubectl -n %s annotate statefulset/%s helm.sh/resource-policy=keep" .metadata.name $.Release.Namespace .metadata.name) -}}
+  {{- end -}}
+{{- end -}}
+{{- with $count := int (.Values.replicaCount | default 0) -}}
+  {{- if mod $count (len $sets) -}}
+    {{- fail (printf "replicaCount must be a multiple of the number of zones, which is %d." (len $sets)) -}}
+  {{- end -}}
+  {{- if and $.Values.autoscale.enabled (or (lt $count (int $.Values.autoscale.least)) (gt $count (int $.Values.autoscale.most))) -}}
+    {{- fail "replicaCount must be between autoscale.least and autoscale.most." -}}
+  {{- end -}}
+  {{- /* A new count would only restart the pods, so reject it unless it describes the cluster's first or present size. */ -}}
+  {{- $running := 0 -}}
+  {{- $initial := $count -}}
+  {{- range $sets -}}
+    {{- with lookup "apps/v1" "StatefulSet" $.Release.Namespace . -}}
+      {{- $running = add $running .spec.replicas -}}
+      {{- range (first .spec.template.spec.containers).env -}}
+        {{- if eq .name "AKKAKV__CLUSTER__EXPECT" }}{{ $initial = int .value }}{{ end -}}
+      {{- end -}}
+    {{- end -}}
+  {{- end -}}
+  {{- if and (ne $count $initial) (ne $count (int $running)) -}}
+    {{- fail (printf "replicaCount sets only the size of a new cluster. Keep it at %d, and resize the cluster with 'kubectl scale' as docs/operate/kubernetes.md describes." $initial) -}}
   {{- end -}}
 {{- end -}}

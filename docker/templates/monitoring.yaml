@@ -6,10 +6,7 @@
 {{- if .Values.monitoring.podMonitor }}
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
-metadata:
-  name: {{ $name }}
-  namespace: {{ .Release.Namespace | quote }}
-  labels: {{ toJson $labels }}
+metadata: {{ include "akkakv.metadata" (list . $name $labels) }}
 spec:
   selector:
     matchLabels:
@@ -23,21 +20,21 @@ spec:
       tlsConfig:
         serverName: {{ $name }}.{{ .Release.Namespace }}.svc
         ca:
-          secret: { name: {{ $name }}-tls, key: ca.crt }
+          secret: { name: {{ include "akkakv.secret" (list . "tls") | quote }}, key: ca.crt }
       {{- end }}
       relabelings:
         # The alerts and the dashboard treat each job whose name contains "akkakv" as one cluster.
         - { action: replace, targetLabel: job, replacement: akkakv/{{ .Release.Namespace }}/{{ $name }} }
         # Unlike its address, a node's name survives a restart.
         - { action: replace, targetLabel: instance, sourceLabels: [__meta_kubernetes_pod_name] }
+        {{- if eq (toString .Values.monitoring.backupAlerts) "false" }}
+        - { action: replace, targetLabel: backups, replacement: "off" }
+        {{- end }}
 {{- end }}
 {{- if .Values.monitoring.prometheusRule }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
-metadata:
-  name: {{ $name }}
-  namespace: {{ .Release.Namespace | quote }}
-  labels: {{ toJson $labels }}
+metadata: {{ include "akkakv.metadata" (list . $name $labels) }}
 spec: {{- .Files.Get "monitoring/alerts.yaml" | nindent 2 }}
 {{- end }}

@@ -19,7 +19,7 @@
 {{- end -}}
 {{- range $suffix, $data := $secrets -}}
   {{- $metadata := dict "name" (printf "%s-%s" $name $suffix) "annotations" (dict "helm.sh/hook" "pre-install,pre-upgrade") -}}
-  {{- if not (lookup "v1" "Secret" $.Release.Namespace $metadata.name) -}}
+  {{- if not (or (include "akkakv.existingSecret" (list $ $suffix)) (lookup "v1" "Secret" $.Release.Namespace $metadata.name)) -}}
     {{- include "akkakv.print" (list $ (dict "apiVersion" "v1" "kind" "Secret" "metadata" $metadata "stringData" $data)) -}}
   {{- end -}}
 {{- end -}}

@@ -1,5 +1,8 @@
 {{- /* The objects that all zones share. */ -}}
-{{- range list "serviceaccount" "service-headless" "poddisruptionbudget" -}}
+{{- if ne (toString (.Values.serviceAccount).create) "false" -}}
+  {{- include "akkakv.printServiceAccount" (list . (include "akkakv.serviceAccount" .) (.Values.serviceAccount).annotations) -}}
+{{- end -}}
+{{- range list "service-headless" "poddisruptionbudget" -}}
   {{- include "akkakv.print" (list $ (include "akkakv.read" (list $ (printf "base/%s.yaml" .)) | fromYaml)) -}}
 {{- end -}}
 
@@ -10,6 +13,10 @@
   {{- $clients := index $policy.spec.ingress 1 -}}
   {{- $_ := set $clients "ports" (append $clients.ports (dict "protocol" "TCP" "port" "redis")) -}}
 {{- end -}}
+{{- with (.Values.networkPolicy).extraPeers -}}
+  {{- $nodes := first $policy.spec.ingress -}}
+  {{- $_ := set $nodes "from" (concat $nodes.from .) -}}
+{{- end -}}
 {{- include "akkakv.merge" (list $service .Values.service) -}}
 {{- include "akkakv.print" (list . $service) -}}
 {{- include "akkakv.print" (list . $policy) -}}
@@ -17,6 +24,9 @@
 {{- range regexSplit `(?m)^---$` (include "akkakv.read" (list . "base/rbac.yaml")) -1 -}}
   {{- $object := fromYaml . -}}
   {{- range $object.rules }}{{ $_ := set . "resourceNames" (include "akkakv.statefulSets" $ | splitList ",") }}{{ end -}}
-  {{- range $object.subjects }}{{ $_ := set . "namespace" $.Release.Namespace }}{{ end -}}
+  {{- range $object.subjects -}}
+    {{- $_ := set . "name" (include "akkakv.serviceAccount" $) -}}
+    {{- $_ := set . "namespace" $.Release.Namespace -}}
+  {{- end -}}
   {{- include "akkakv.print" (list $ $object) -}}
 {{- end -}}

@@ -14,7 +14,9 @@
 {{- $claim := (first $base.spec.volumeClaimTemplates).spec -}}
 {{- with .Values.storage.size }}{{ $_ := set $claim.resources.requests "storage" . }}{{ end -}}
 {{- with .Values.storage.className }}{{ $_ := set $claim "storageClassName" . }}{{ end -}}
-{{- with .Values.imagePullSecrets }}{{ $_ := set $base.spec.template.spec "imagePullSecrets" . }}{{ end -}}
+{{- $_ := set $base.spec.template.spec "serviceAccountName" (include "akkakv.serviceAccount" .) -}}
+{{- with .Values.replicaCount }}{{ include "akkakv.configure" (list $base (dict "cluster.expect" .)) }}{{ end -}}
+{{- with .Values.dataCenter }}{{ include "akkakv.configure" (list $base (dict "node.data-center" .)) }}{{ end -}}
 
 {{- if .Values.zones -}}
   {{- /* Only the first seed can form a cluster. While a set without zones exists, the zones must join its cluster. */ -}}
@@ -23,6 +25,7 @@
   {{- range splitList "," $sets }}{{ $seeds = append $seeds (printf "%s-0.$(POD_DOMAIN):4053" .) }}{{ end -}}
   {{- include "akkakv.configure" (list $base (dict "cluster.seed-nodes" (join "," $seeds))) -}}
 {{- end -}}
+{{- with .Values.seedNodes }}{{ include "akkakv.configure" (list $base (dict "cluster.seed-nodes" (join "," .))) }}{{ end -}}
 {{- /* An upgrade changes all zones at once, and a rollback begins while a pod is not ready. The guard then only orders the restarts. */ -}}
 {{- $_ := set $base.metadata "annotations" (dict "akkakv/ordered-rollout" "true") -}}
 {{- with .Values.declarations -}}
@@ -30,7 +33,9 @@
   {{- include "akkakv.configure" (list $base (dict "cluster.declarations" (toJson . | replace "$" "$$"))) -}}
 {{- end -}}
 {{- include "akkakv.configure" (list $base .Values.settings) -}}
+{{- include "akkakv.configurePod" (list $base.spec.template .Values) -}}
 {{- include "akkakv.merge" (list $base .Values.statefulSet) -}}
+{{- include "akkakv.checkResources" (list $base.spec.template "resources") -}}
 
 {{- range $zone := include "akkakv.zones" . | fromYamlArray -}}
   {{- $set := deepCopy $base -}}

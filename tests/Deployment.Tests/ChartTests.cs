@@ -129,7 +129,7 @@ public sealed class ChartTests : IDisposable
     [InlineData("image: { tag: 20270104 }", "image: akkakv:20270104\n")]
     [InlineData("image: { tag: 0 }", "image: akkakv:0\n")]
     [InlineData("zones: [20270104, 2, '3']", "topology.kubernetes.io/zone: \"20270104\"\n")]
-    [InlineData("settings: { memory: 4294967296 }", "value: \"4294967296\"\n")]
+    [InlineData("{ settings: { memory: 4294967296 }, resources: { limits: { memory: 8Gi } } }", "value: \"4294967296\"\n")]
     [InlineData("monitoring: { podMonitor: true, labels: { build: 20270104 } }", "\"build\":\"20270104\"")]
     [InlineData("users: { job: { spec: { template: { spec: { securityContext: { fsGroup: 1000680000 } } } } } }", "fsGroup: 1000680000\n")]
     public async Task Number_in_a_values_file_should_keep_its_digits(string values, string expected)

@@ -180,6 +180,20 @@ public sealed class RolloutGuardTests(RolloutGuardTests.ControlPlane plane) : IC
         Assert.Equal("akkakv:20270104", set.Template.Spec.Containers.Single().Image);
     }
 
+    [ProgramFact("kube-apiserver", "kube-controller-manager", "etcd", "kubectl", "helm")]
+    public async Task Helm_upgrade_should_reject_a_replica_count_that_would_have_no_effect()
+    {
+        await HelmAsync("install", "--create-namespace", "--set=replicaCount=4");
+        await KubectlAsync("scale", "sts/akkakv", "--replicas=5");
+
+        var grown = await _server.TryHelmAsync("-n", _space, "upgrade", "akkakv", Chart.Folder, "--set=replicaCount=6");
+
+        Assert.Contains("Keep it at 4", grown.Error, StringComparison.Ordinal);
+        await HelmAsync("upgrade", "--set=replicaCount=4");
+        await HelmAsync("upgrade", "--set=replicaCount=5");
+        Assert.Equal(5, (await _api.AppsV1.ReadNamespacedStatefulSetAsync("akkakv", _space)).Spec.Replicas);
+    }
+
     /// <summary>Follows the manual's procedure for larger volumes.</summary>
     [ProgramFact("kube-apiserver", "kube-controller-manager", "etcd", "kubectl", "helm")]
     public async Task Recreated_set_should_keep_its_pods_and_give_new_ones_the_larger_volume()

@@ -10,6 +10,8 @@ namespace AkkaKv.Deployment.Tests;
 [Collection(nameof(TestCluster))]
 public sealed class ChartInstallTests(ITestOutputHelper output)
 {
+    private const string Password = "a password for the shop";
+
     [KubernetesFact("helm")]
     public async Task One_command_should_give_three_nodes_that_require_TLS_and_a_login()
     {
@@ -25,11 +27,18 @@ public sealed class ChartInstallTests(ITestOutputHelper output)
         Assert.NotEqual(0, anonymous.ExitCode);
 
         var before = await VersionsAsync(cluster);
-        await cluster.HelmAsync("upgrade", "shop", Chart.Folder);
+        var login = new V1Secret { Metadata = new() { Name = "login" }, StringData = new Dictionary<string, string> { ["password"] = Password } };
+        await cluster.Context.Api.CoreV1.CreateNamespacedSecretAsync(login, TestCluster.Namespace);
+        await cluster.HelmAsync(
+            "upgrade", "shop", Chart.Folder,
+            """--set-json=users.applications=[{"name":"shop","existingSecret":"login","grants":[{"right":"read","prefix":"na"}]}]""");
 
         Assert.Equal(before, await VersionsAsync(cluster));
         var read = await cluster.ExecAsync("shop-akkakv-1", [.. asRoot, "get", "name", "--timeout", "60s"]);
         Assert.Contains("stored", read, StringComparison.Ordinal);
+        string[] asShop = ["env", "AKKAKV_USER=shop", $"AKKAKV_PASSWORD={Password}", "akkakv"];
+        Assert.Equal(read, await cluster.ExecAsync("shop-akkakv-1", [.. asShop, "get", "name", "--timeout", "60s"]));
+        Assert.NotEqual(0, (await cluster.Agent.WorkerOf("shop-akkakv-1").ExecAsync([.. asShop, "put", "name", "other"], "")).ExitCode);
     }
 
     private static async Task<List<string>> VersionsAsync(TestCluster cluster)
