@@ -1,6 +1,5 @@
 using AkkaKv.Node;
 using AkkaKv.Testing;
-using k8s;
 using k8s.Models;
 
 namespace AkkaKv.Deployment.Tests;

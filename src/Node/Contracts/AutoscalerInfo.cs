@@ -54,7 +54,7 @@ internal sealed record ScalingSignalInfo
     [Description("The name of its settings under akkakv.autoscale.")]
     public string Name { get; set; } = "";
 
-    [Description("Absent unless every member reports the signal.")]
+    [Description("A fraction of the high threshold. Absent unless every member reports the signal.")]
     public double? Measured { get; set; }
 
     [Description("The value expected after the move time, without load that more nodes would not share. The cluster grows above 1.")]

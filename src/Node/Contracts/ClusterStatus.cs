@@ -87,7 +87,8 @@ internal sealed record ClusterStatus
     [Description("Absent if the responding node runs a release before 0.3.0.")]
     public UpgradeStatus? Upgrade { get; set; }
 
-    [Description("How many more nodes in this data center can fail before a key becomes unavailable.")]
+    [Description("How many more nodes in this data center can fail before a key becomes unavailable. A read-only node counts only for "
+        + "reads. A tiebreaker reports on the other data centers.")]
     public int? FailuresSurvivable { get; set; }
 
     public int? PartitionsWithoutWriteQuorum { get; set; }
@@ -143,7 +144,7 @@ internal sealed record MemberInfo
 
     public int? Weight { get; set; }
 
-    [Description("up, suspected (unreachable from this node, but not confirmed to be down) or down.")]
+    [Description("up, suspected (unreachable from this node) or down (other nodes confirm that, or this node hears from no member).")]
     public string? State { get; set; }
 
     [Description("When the member entered this state.")]
@@ -153,7 +154,7 @@ internal sealed record MemberInfo
     [Description("The nodes that cannot reach the member.")]
     public IReadOnlyList<string>? Witnesses { get; set; }
 
-    [Description("True if Akka.Cluster also reports the member as unreachable.")]
+    [Description("True if Akka.Cluster also reports the member as unreachable. This is only advisory.")]
     public bool? IsUnreachableInAkka { get; set; }
 
     [Description("Why the member is considered unreachable.")]

@@ -33,7 +33,8 @@ internal sealed record MemberCompactionInfo
         + "unreachable or unsupported (an older release).")]
     public string State { get; set; } = Idle;
 
-    [Description("The number of the member's latest run; 0 if there was none.")]
+    [Description(
+        "The number of the member's latest run; 0 if there was none. If it is lower than the others', the member missed this run.")]
     public long Run { get; set; }
 
     [Description("The partitions that the member purges for all of their replicas.")]
@@ -53,7 +54,7 @@ internal sealed record MemberCompactionInfo
     [Description("After the run, the estimated number of tombstones and expired records that remain on the member.")]
     public long? Remaining { get; set; }
 
-    [Description("Why some records could not be purged.")]
+    [Description("Why some records could not be purged. The member is compacted anyway.")]
     public string? BlockedBy { get; set; }
 
     [Description("Why the run failed.")]

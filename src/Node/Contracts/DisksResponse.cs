@@ -28,6 +28,7 @@ internal sealed record DisksResponse
 
     public RebuildInfo Rebuild { get; set; } = new();
 
+    [Description("The furthest progress seen of each peer's disk. A peer that returns with less is rejected.")]
     public IReadOnlyList<PeerDiskInfo> Peers { get; set; } = [];
 
     public IReadOnlyList<SlowReplicaInfo> Slow { get; set; } = [];

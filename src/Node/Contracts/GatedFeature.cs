@@ -68,6 +68,10 @@ internal sealed record GatedFeature(string Name, NodeFeature Level, string Descr
 
     public static GatedFeature Indexes { get; } = Add("indexes", NodeFeature.Version050, "Declaring an index of a field");
 
+    /// <summary>Earlier releases ignore the header, so one of their nodes could apply a retry again.</summary>
+    public static GatedFeature IdempotencyKeys { get; } =
+        Add("idempotency-keys", NodeFeature.Version050, "Writing with an Idempotency-Key header");
+
     public static IReadOnlyList<GatedFeature> All => Registered;
 
     /// <summary>The error message for a request that needs this feature too early.</summary>

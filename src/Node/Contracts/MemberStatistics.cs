@@ -165,7 +165,7 @@ internal sealed record LoadInfo
 
     public long RequestsLimit { get; set; }
 
-    [Description("Keys that receive at least 1% of the sampled requests.")]
+    [Description("Keys that receive at least 1% of the sampled requests, if the caller may read them.")]
     public IReadOnlyList<HotKeyInfo> HotKeys { get; set; } = [];
 }
 

@@ -31,7 +31,8 @@ internal sealed record HintsResponse
     [Description("The memory above which hints are collapsed into ranges. Older releases report 0.")]
     public long MemoryLimitBytes { get; set; }
 
-    [Description("Members that have not yet reported which hints they store for this node.")]
+    [Description("Members that have not yet reported which hints they store for this node. Until they do, its writes without a context "
+        + "read the key first.")]
     public int MembersUnheard { get; set; }
 
     public IReadOnlyList<HintTargetInfo> Targets { get; set; } = [];
@@ -42,7 +43,7 @@ internal sealed record EventsResponse
 {
     public string Node { get; set; } = "";
 
-    [Description("The last 100 events, newest first.")]
+    [Description("The last 100 events, newest first. An event that repeats within a minute is listed once.")]
     public IReadOnlyList<EventEntry> Events { get; set; } = [];
 }
 
@@ -52,7 +53,9 @@ internal sealed record EventEntry
     [JsonConverter(typeof(UtcMillisecondsConverter))]
     public DateTimeOffset At { get; set; }
 
-    [Description("A stable identifier, such as member-up.")]
+    [Description("node-started, member-up, member-suspected, member-down, member-joined, member-left, member-replaced, moves-began, "
+        + "moves-ended, partitions-split, partitions-merged, rule-pending, rule-active, rule-removed, upgrade-finalized, "
+        + "hints-handed-over, restore-began, restore-ended, restore-aborted, certificate-reloaded or certificate-rejected.")]
     public string Kind { get; set; } = "";
 
     public string Text { get; set; } = "";

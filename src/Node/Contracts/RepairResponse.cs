@@ -72,7 +72,7 @@ internal sealed record RepairRoundInfo
     [JsonConverter(typeof(UtcMillisecondsConverter))]
     public DateTimeOffset? EndedAt { get; set; }
 
-    [Description("equal, mended (differences were repaired) or failed.")]
+    [Description("equal (the last pass found no difference), mended (continuing writes prevented that) or failed (the owners changed).")]
     public string? Outcome { get; set; }
 
     public long Exchanges { get; set; }

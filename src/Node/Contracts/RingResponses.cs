@@ -67,7 +67,7 @@ internal sealed record ShortRingResponse
 
     public IReadOnlyList<ShortRingMemberInfo> Members { get; set; } = [];
 
-    [Description("The owners of each partition.")]
+    [Description("The owners of each partition, as indexes into members.")]
     public IReadOnlyList<IReadOnlyList<int>> Owners { get; set; } = [];
 
     [Description("The future owners of each moving partition, by partition number.")]

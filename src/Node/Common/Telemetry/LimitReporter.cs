@@ -13,7 +13,7 @@ internal sealed class LimitReporter(Meter meter, TimeProvider time)
     private static readonly TokenBucket _warnings = new(Burst: 1, IntervalMilliseconds: 60_000);
 
     private readonly Counter<long> _exceeded = meter.CreateCounter<long>(
-        "akkakv.limits.exceeded", "{request}", "Requests that failed because they exceeded a limit on their size or time");
+        "akkakv.limits.exceeded", "{request}", "Requests that exceeded a limit on their size or time, by limit; the log has the error");
 
     private readonly long _startedAt = time.GetTimestamp();
 

@@ -49,11 +49,12 @@ internal sealed class NodeMeters : IDisposable
 
     /// <summary>Samples one in 16 replica requests, because each client request causes several.</summary>
     public Histogram<double> ReplicaDuration => field ??= _meter.CreateHistogram(
-        "akkakv.replica.duration", "s", "Replica response time as seen by the coordinator, sampled for 1 in 16 requests",
+        "akkakv.replica.duration", "s", "Response time by replica (own or peer), sampled for 1 in 16 requests",
         tags: null, RequestMeters.Times);
 
     public Counter<long> Transactions => field ??= _meter.CreateCounter<long>(
-        "akkakv.transactions", "{transaction}", "Transactions that this node has run, by outcome");
+        "akkakv.transactions", "{transaction}",
+        "Transactions that this node has run, by outcome (completed, which includes a failed condition, aborted or unknown)");
 
     public Counter<long> ForwardedCommands => field ??= _meter.CreateCounter<long>(
         "akkakv.transactions.forwarded", "{command}", "Redis commands, scripts and transactions on contended keys that another node ran");
@@ -84,7 +85,7 @@ internal sealed class NodeMeters : IDisposable
 
     /// <summary>Tagged with the reason by <see cref="Refuse"/>.</summary>
     public Counter<long> Overloads => field ??= _meter.CreateCounter<long>(
-        "akkakv.requests.refused", "{request}", "Client requests rejected because the node was overloaded");
+        "akkakv.requests.refused", "{request}", "Client requests rejected because the node was overloaded, by reason");
 
     public Counter<long> SlowRequests => field ??= _meter.CreateCounter<long>(
         "akkakv.requests.slow", "{request}", "Client requests that took longer than the threshold of the slow log");
@@ -96,15 +97,15 @@ internal sealed class NodeMeters : IDisposable
         "akkakv.expiry.values_dropped", "{value}", "Expired values dropped by compaction");
 
     public Histogram<long> HeartbeatLateness => field ??= _meter.CreateHistogram<long>(
-        "akkakv.heartbeat.lateness", "ms", "Heartbeat delay beyond the configured interval, including sender, network and receiver");
+        "akkakv.heartbeat.lateness", "ms", "How late heartbeats arrive; for a probe, its round-trip time");
 
     /// <summary>Tagged with the channel: <c>akka</c> or <c>lane</c>.</summary>
     public Counter<long> HeartbeatsSent => field ??= _meter.CreateCounter<long>(
-        "akkakv.heartbeat.sent", "{heartbeat}", "Heartbeats sent to other members, by the failure detector and on lanes");
+        "akkakv.heartbeat.sent", "{heartbeat}", "Heartbeats sent, by channel (akka for the failure detector, or lane)");
 
     /// <summary>Tagged with the new verdict.</summary>
     public Counter<long> LivenessChanges => field ??= _meter.CreateCounter<long>(
-        "akkakv.liveness.changes", "{verdict}", "Member transitions to up, suspected or down, as seen by this node");
+        "akkakv.liveness.changes", "{verdict}", "Changes to the state of members as this node sees them, by verdict");
 
     public Counter<long> Downings => field ??= _meter.CreateCounter<long>(
         "akkakv.downing.removed", "{node}", "Nodes that this node downed (removed from the Akka cluster)");
@@ -125,7 +126,8 @@ internal sealed class NodeMeters : IDisposable
         "akkakv.writes.overdue", "{write}", "Delayed writes returned to their sender because they could replace a later write");
 
     public Counter<long> MergeableEvictions => field ??= _meter.CreateCounter<long>(
-        "akkakv.mergeable.evictions", "{entry}", "Write IDs and pending removals that a counter, set or map had no room to remember");
+        "akkakv.mergeable.evictions", "{entry}",
+        "Write IDs and pending removals that a counter, set or map had no room to remember; a retried addition can then count twice");
 
     public Counter<long> HintsNotStored => field ??= _meter.CreateCounter<long>(
         "akkakv.hints.not_kept", "{hint}", "Hints that no node could store; anti-entropy repairs the missed writes");
@@ -145,15 +147,15 @@ internal sealed class NodeMeters : IDisposable
 
     /// <summary>Tagged with the direction.</summary>
     public Counter<long> RepairedRecords => field ??= _meter.CreateCounter<long>(
-        "akkakv.repair.records", "{record}", "Records sent or fetched by anti-entropy");
+        "akkakv.repair.records", "{record}", "Records sent or fetched by anti-entropy, by direction");
 
     /// <summary>Tagged with the direction.</summary>
     public Counter<long> RepairBytes => field ??= _meter.CreateCounter<long>(
-        "akkakv.repair.io", "By", "Bytes sent or received by anti-entropy");
+        "akkakv.repair.io", "By", "Bytes sent or received by anti-entropy, by direction");
 
     /// <summary>Excludes leaves in blocks that were already marked as possibly stale.</summary>
     public Counter<long> LeavesCorrected => field ??= _meter.CreateCounter<long>(
-        "akkakv.repair.leaves_corrected", "{leaf}", "Merkle tree leaves corrected because they did not match the stored rows");
+        "akkakv.repair.leaves_corrected", "{leaf}", "Merkle tree leaves that did not match the stored rows; this should stay at 0");
 
     public Counter<long> Purged => field ??= _meter.CreateCounter<long>(
         "akkakv.purge.removed", "{record}", "Tombstones and expired records that this node purged from all replicas");
@@ -186,11 +188,12 @@ internal sealed class NodeMeters : IDisposable
         "akkakv.watch.events", "{event}", "Events delivered to this node's watchers");
 
     public Counter<long> WatchReads => field ??= _meter.CreateCounter<long>(
-        "akkakv.watch.reads", "{read}", "Keys read for this node's watchers, who share each read");
+        "akkakv.watch.reads", "{read}", "Keys read for this node's watchers, who share each read; they also count as get requests");
 
     /// <summary>Tagged with the <c>WatchResetReason</c>.</summary>
     public Counter<long> WatchResets => field ??= _meter.CreateCounter<long>(
-        "akkakv.watch.resets", "{reset}", "Watches that had to list their keys again, by reason");
+        "akkakv.watch.resets", "{reset}",
+        "Watches that had to list their keys again, by reason (TokenExpired, SlowConsumer or ChangesLost)");
 
     public Counter<long> AccessDenials => field ??= _meter.CreateCounter<long>(
         "akkakv.access.denied", "{request}", "Requests rejected because the caller had no login or lacked a right");
@@ -200,7 +203,7 @@ internal sealed class NodeMeters : IDisposable
 
     /// <summary>Tagged with the reason: <c>rejected</c> or <c>rate-limited</c>.</summary>
     public Counter<long> FailedLogins => field ??= _meter.CreateCounter<long>(
-        "akkakv.access.failed_logins", "{login}", "Logins that had wrong credentials or were rate-limited");
+        "akkakv.access.failed_logins", "{login}", "Failed logins, by reason (rejected or rate-limited)");
 
     public Counter<long> AuditSuppressed => field ??= _meter.CreateCounter<long>(
         "akkakv.access.audit_suppressed", "{event}", "Audit events that were not logged because of the rate limit");

@@ -43,7 +43,8 @@ internal sealed class RequestMeters
     public RequestMeters(Meter meter)
     {
         _durations = meter.CreateHistogram(
-            "akkakv.request.duration", "s", "Request latency, measured at the coordinator", tags: null, Times);
+            "akkakv.request.duration", "s",
+            "Request latency at the coordinator, by kind and outcome (done, refused without a write, or unknown)", tags: null, Times);
         _siblings = meter.CreateHistogram(
             "akkakv.siblings.found", "{version}", "Siblings returned by reads that found more than one version", tags: null,
             new InstrumentAdvice<int> { HistogramBucketBoundaries = [2, 3, 5, 10, 25, 50, 100] });

@@ -23,7 +23,8 @@ internal static class BackupEndpoints
     private static ApiParameter RequiredSnapshot => Required("snapshot", "The snapshot's ID.");
 
     private static ApiParameter Backup => new(
-        "backup", "A unique name, chosen after the backup began. With it, each member is asked only once for its stray copies.");
+        "backup", "A unique name of letters, digits and hyphens, chosen after the backup began. With it, each member is asked only once "
+            + "for its stray copies.");
 
     private static ApiParameter Unconfirmed => new("unconfirmed", "If true, the export needs neither majorities nor the snapshot.");
 

@@ -8,8 +8,11 @@ internal static class CompactionEndpoints
         new("GET /cluster/compact", RouteRule.Viewer, (http, node) => HandleAsync(http, node, start: false),
             () => ApiOperation.Returning<CompactionResponse>("compaction", "Get the progress of the latest forced compaction")),
         new("POST /cluster/compact", RouteRule.Admin, (http, node) => HandleAsync(http, node, start: true),
-            () => ApiOperation.Returning<CompactionResponse>("compact", "Purge tombstones and then compact, on all members")
-                with { Details = "Returns immediately. If a run is in progress, no new one starts." }),
+            () => ApiOperation.Returning<CompactionResponse>("compact", "Purge tombstones and then compact, on all members") with
+            {
+                Details = "Returns immediately. If a run is in progress, no new one starts. Poll GET on any node until isRunning "
+                    + "is false. A member that restarts abandons its part, which is safe.",
+            }),
     ];
 
     private static async Task HandleAsync(HttpContext http, NodeParts node, bool start)

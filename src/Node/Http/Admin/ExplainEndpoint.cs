@@ -15,7 +15,10 @@ internal static class ExplainEndpoint
     private static readonly TimeSpan ReplicaLimit = TimeSpan.FromSeconds(2);
 
     public static HttpRoute Route => new($"GET {Path}", RouteRule.Viewer, HandleAsync, () => ApiOperation.Returning<ExplainResponse>(
-        "explain", "Show what each replica stores for a key", ApiParameter.Required("key", "The key.")));
+        "explain", "Show what each replica stores for a key", ApiParameter.Required("key", "The key.")) with
+    {
+        Details = "It returns no values, and does not trigger read repair.",
+    });
 
     private static async Task HandleAsync(HttpContext http, NodeParts node)
     {

@@ -5,7 +5,10 @@ internal static class FinalizeEndpoint
 {
     public static HttpRoute Route => new("POST /cluster/finalize", RouteRule.Admin, HandleAsync, () => new(
         "finalize", "Finalize an upgrade, which rules out a rollback", [],
-        ApiResult.Ok<UpgradeStatus>("The upgrade is finalized."), ApiResult.ChangeRejected));
+        ApiResult.Ok<UpgradeStatus>("The upgrade is finalized."), ApiResult.ChangeRejected)
+    {
+        Details = "Every member must be reachable and upgraded.",
+    });
 
     private static async Task HandleAsync(HttpContext http, NodeParts node)
     {

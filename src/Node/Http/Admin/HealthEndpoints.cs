@@ -7,10 +7,22 @@ internal static class HealthEndpoints
     [
         new("GET /health/live", RouteRule.Open, LiveAsync, () => new(
             "live", "Check that the process is running", [], ApiResult.Ok("The process is running.", "text/plain"),
-            new(503, "An event loop is stuck. Restart the node.", ApiContent.Json<ReadinessResponse>()))),
+            new(503, "An event loop is stuck. Restart the node.", ApiContent.Json<ReadinessResponse>()))
+        {
+            Details = "It also succeeds while the node opens its stores. Both checks fail once an event loop has been stuck for ten "
+                + "seconds.",
+        }),
         new("GET /health/ready", RouteRule.Open, ReadyAsync, () => new(
             "ready", "Check that the node is ready for requests", [], ApiResult.Ok<ReadinessResponse>("The node is ready."),
-            new(503, "The node is not ready.", ApiContent.Json<ReadinessResponse>()))),
+            new(503, "The node is not ready.", ApiContent.Json<ReadinessResponse>()))
+        {
+            Details = "A node is ready when all of these hold. It has a ring, its peers have confirmed that its disk is current, and "
+                + "its stores are writable. It has connected to every member that is not down, or has tried for 10 seconds. It has "
+                + "received its hints and loaded the indexes of its SSTables, or akkakv.http.catch-up-time has elapsed. If it replaces "
+                + "a lost member, it has all of that member's partitions. It reaches enough replicas to serve some keys with the "
+                + "default quorums. It is not shutting down or leaving the ring; in both cases, it still serves the requests that it "
+                + "receives.",
+        }),
         // NodeTelemetry maps the Prometheus exporter's own handler, which checks no credentials.
         new($"GET {NodeTelemetry.PrometheusPath}", RouteRule.Open, Handler: null, () => new(
             "metrics", "Get Prometheus metrics", [], ApiResult.Ok("Metrics in the Prometheus text format.", "text/plain"))

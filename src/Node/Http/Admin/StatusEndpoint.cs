@@ -15,7 +15,8 @@ internal static class StatusEndpoint
     private static readonly TimeSpan ReportTimeout = TimeSpan.FromMilliseconds(500);
 
     public static HttpRoute Route => new("GET /cluster/status", RouteRule.Viewer, HandleAsync, () => new(
-        "status", "Get the cluster's health", [new("figures", "now adds each member's statistics; history also adds their recent load.")],
+        "status", "Get the cluster's health",
+        [new("figures", "now adds the statistics of each member that responds within a second. history also adds four minutes of load.")],
         ApiResult.Ok<ClusterStatus>("The status."),
         new(503, "No ring exists yet, or the node is starting.", ApiContent.Json<ClusterStatus>(), ApiContent.Json<ErrorResponse>())));
 

@@ -40,7 +40,7 @@ internal static class UserEndpoints
             () => new("access", "Get the access mode and the node's count of anonymous requests", [],
                 ApiResult.Ok<AccessResponse>("The mode and the count."))),
         Post("/cluster/access:mode", (_, target, _) => Task.FromResult(SetMode(target)),
-            "setAccessMode", "Set the mode", () => [Required("mode", "off, permissive or enforced.")]),
+            "setAccessMode", "Set the access mode", () => [Required("mode", "off, permissive or enforced.")]),
     ];
 
     private static ApiParameter Name => Required("name", "The user's name.");

@@ -10,11 +10,12 @@ internal static class CounterEndpoint
     private const string Path = "/kv:add";
 
     public static HttpRoute Route => new($"POST {Path}", RouteRule.Keys, (http, _) => HandleAsync(http), () => new(
-        "add", "Add to a counter",
+        "add", "Add to a counter in a strong key",
         [Key.AsRequired(), new("by", "The amount to add. The default is 1.", ApiType.Integer), Ttl, Deadline, .. Conditions],
         [ApiResult.Ok<CounterResponse>("The new value.") with { Headers = VersionHeaders }, .. WriteErrors])
     {
-        Details = "The key must be strong. A missing key counts as 0. The TTL applies only if this request creates the counter.",
+        Details = "The key must be strong. A missing key counts as 0. The TTL applies only if this request creates the counter. The "
+            + "value is a 64-bit integer, stored as text.",
     });
 
     private static async Task HandleAsync(HttpContext http)

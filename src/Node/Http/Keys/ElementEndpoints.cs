@@ -26,21 +26,38 @@ internal static class ElementEndpoints
                 new(200, "One part on each line.", new ApiContent("*/*")) { Headers = [new(CursorHeader, "Absent after the last part.")] },
                 Invalid, ApiResult.Error(404, "The key has no value."), ApiResult.Error(409, "The value is not a collection."),
                 ApiResult.Error(412, "The collection has changed since the previous response."), Unavailable,
-            ])),
+            ])
+        {
+            Details = "Returns about 4 MiB of elements in parts, such as {\"offset\":0,\"elements\":[[\"ann\",\"1.5\"]]}. offset counts "
+                + "the elements of the earlier parts. Every part but the last has \"more\":true, and the last of several may be empty; "
+                + "check that none is missing. An element of a list or set is one string. That of a zset is a member and a score. That "
+                + "of a hash is a field and a value, and with the request header X-AkkaKv-Field-Order: true, its position in the order "
+                + "of insertion. That of a stream is one of: entry, ID, fields and values; group, name, last delivered ID, entries "
+                + "read; consumer, group, name, time seen, time active; pending, group, ID, consumer, delivery time, delivery count; "
+                + "and finally state, last ID, highest deleted ID, entries added. A small hash is a plain value.",
+        }),
         new($"POST {Path}", RouteRule.Keys, ReadDeltaAsync, () => new(
-            "readLeaves", "Read the leaves of a Redis list or stream, except those whose checksums are in the body", [Key, Deadline],
+            "readLeaves", "Read the changed leaves of a Redis list or stream", [Key, Deadline],
             [
                 new(200, "Missing leaves, and the order of all leaves once no others are missing.", new ApiContent("*/*")),
                 Invalid, ApiResult.Error(404, "The key has no value."), ApiResult.Error(409, "The value is not a list or stream."),
                 TooLarge, Unavailable,
             ])
         {
+            Details = "Reads a list or stream that is changing. The body has the 8-byte checksums of the leaves that the client already "
+                + "has, up to 8 MiB. The response has about 4 MiB of other leaves, each with its checksum in base64 and its elements. "
+                + "Repeat until it has order, the checksums of all leaves in base64. Those leaves, followed by the elements in trailer, "
+                + "are the collection as of that request.",
             Body = new ApiContent("*/*"),
         }),
         new($"PUT {Path}", RouteRule.Keys, WriteAsync, () => new(
             "writeElements", "Store one part of a Redis collection", [Key, Ttl, Deadline, WriteIdHeader],
             [new(204, "The part is stored."), Invalid, TooLarge, Unavailable])
         {
+            Details = "The body is a part as GET returns it, with the content type application/vnd.akkakv.collection.TYPE.part+json. "
+                + "The key must be strong. Offset 0 replaces it, and later parts add to it. Send the same ttl with every part, and a "
+                + "write ID if you retry. A part of a sorted set with \"preload\":true adds nothing and does not advance offset: it "
+                + "indexes members that later parts will add.",
             Body = new ApiContent("*/*"),
         }),
     ];

@@ -43,14 +43,14 @@ internal sealed class IdempotentWrite(HttpClients clients, ReadOnlyMemory<byte> 
     /// <summary>Sends a request that has been checked and admitted, so that a rejected caller leaves no receipt.</summary>
     public async Task<ClientReply> SendAsync(IProtocolMessage request, TimeSpan timeout)
     {
-        if (ValidateRule() is { } unsupported) return unsupported;
+        if (ValidateRing() is { } unsupported) return unsupported;
         var node = clients.Node;
         var started = node.Context.Time.GetTimestamp();
         var failure = await node.Transactions.CallAsync(engine => receipt.ClaimAsync(engine, timeout), CancellationToken.None)
             .ConfigureAwait(false);
         if (failure is not null) return failure;
         // The rule may have been removed in the meantime.
-        if (ValidateRule() is { } changed) return changed;
+        if (ValidateRing() is { } changed) return changed;
 
         IProtocolMessage identified = request is Transact transaction
             ? transaction with { WriteId = receipt.WriteId }
@@ -68,9 +68,10 @@ internal sealed class IdempotentWrite(HttpClients clients, ReadOnlyMemory<byte> 
         return SHA256.HashData([.. kind, .. ProtocolCodec.Encode(write with { Timeout = null, Context = context })]);
     }
 
-    private RequestFailure? ValidateRule()
+    private RequestFailure? ValidateRing()
     {
         if (clients.Node.Context.Ring is not { } ring) return HttpDoor.WaitingForRing(clients.Node);
+        if (!GatedFeature.IdempotencyKeys.IsEnabledIn(ring.Document)) return new BadRequest(GatedFeature.IdempotencyKeys.Refusal);
         return ring.Conflicts.IsStrong(writtenKey.Span) ? null : NotStrong;
     }
 }

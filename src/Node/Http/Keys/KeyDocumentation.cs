@@ -5,12 +5,13 @@ namespace AkkaKv.Node;
 /// <summary>The parameters and responses that key routes share. They are initialized only for the OpenAPI document.</summary>
 internal static class KeyDocumentation
 {
-    public static readonly ApiParameter Key = new("key", "The key: 1 to 1,024 bytes, percent-encoded. A '+' is a literal plus sign.");
+    public static readonly ApiParameter Key = new("key", "The key, percent-encoded. A '+' is a literal plus sign.");
     public static readonly ApiParameter W = new("w", "The write quorum: a number, or a level such as one, quorum or all.");
     public static readonly ApiParameter R = new("r", "The read quorum: a number, or a level such as one, quorum or all.");
     public static readonly ApiParameter Strict = new("strict", "Exclude fallback nodes from the quorum.", ApiType.Boolean);
     public static readonly ApiParameter Replicas = new("replicas", "Return the X-AkkaKv-Replicas header.", ApiType.Boolean);
-    public static readonly ApiParameter Deadline = new("timeout", "The request timeout in milliseconds.", ApiType.Integer);
+    public static readonly ApiParameter Deadline =
+        new("timeout", "The timeout in milliseconds. The default is akkakv.request.timeout.", ApiType.Integer);
     public static readonly ApiParameter Ttl = new("ttl", "The TTL in seconds, with up to three decimal places.", ApiType.Number);
     public static readonly ApiParameter Holder = new("holder", "The holder ID: 32 hexadecimal digits.");
     public static readonly ApiParameter AsJson =
@@ -29,9 +30,11 @@ internal static class KeyDocumentation
     public static readonly ApiParameter[] Conditions =
     [
         new("version", "Write only if the key has this version."),
-        Header("If-Match", "Write only if the key has this ETag; * matches any value."),
+        Header("If-Match", "Write only if the key has this ETag, in its JSON or raw form, with or without W/. * matches any value."),
         Header("If-None-Match", "Must be *. Write only if the key does not exist."),
-        Header(KvRequest.ContextHeader, "The context of a read. The write supersedes exactly the versions that the read returned."),
+        Header(KvRequest.ContextHeader,
+            "The context of an earlier read or write. The write supersedes exactly those versions. An empty value stands for a missing "
+            + "key, and costs an extra read with its own timeout. Without the header, the default policy supersedes all versions."),
         IdempotencyKeyHeader,
         WriteIdHeader,
     ];
@@ -40,7 +43,7 @@ internal static class KeyDocumentation
     [
         R, Strict, Replicas, Deadline, AsJson,
         Header(KvRequest.ContextHeader, "A context from an earlier response. The result is at least as recent."),
-        Header("If-None-Match", "Return 304 if the key still has this ETag."),
+        Header("If-None-Match", "Return 304 if the key still has this ETag, or for *, if it exists."),
     ];
 
     public static readonly ApiParameter[] ListParameters =
@@ -49,12 +52,13 @@ internal static class KeyDocumentation
         new("order", "key lists in ascending byte order. token lists in hash order, and is the default without from, until and r."),
         new("index", "Find keys by the field that this index covers, in the order of the field and then of the key."),
         new("equals", "With index, the field's value. A JSON number, Boolean or quoted string means that value; other text is a string."),
-        new("from", "List only keys that are greater than or equal to these bytes. With index, the field's inclusive lower bound."),
-        new("until", "List only keys that are less than these bytes. With index, the field's exclusive upper bound."),
+        new("from", "The inclusive lower bound: a whole key, including the prefix, or with index, a value of the field."),
+        new("until", "The exclusive upper bound. With index, both bounds must have the same type."),
         new("incomplete", "With index, return the reachable results instead of an error if a partition lacks its quorum.", ApiType.Boolean),
         new("values", "Set to false to list keys without their values.", ApiType.Boolean),
-        new("limit", "The maximum number of keys per page, from 1 to 1,000 (the default).", ApiType.Integer),
-        new("cursor", "The X-AkkaKv-Cursor header of the previous page."),
+        new("limit", "The maximum number of keys per page. The default is the largest page.", ApiType.Integer),
+        new("cursor", "The X-AkkaKv-Cursor header of the previous page. Repeat the other parameters with it. Any node accepts it, and "
+            + "it does not expire."),
     ];
 
     public static readonly ApiParameter[] VersionHeaders =
@@ -96,7 +100,8 @@ internal static class KeyDocumentation
         Unavailable,
     ];
 
-    public static readonly ApiResult WriteSuccess = new(204, "The write reached its quorum.")
+    public static readonly ApiResult WriteSuccess = new(
+        204, "The write reached its quorum. The ETag, context and version describe only this write.")
     {
         Headers =
         [
@@ -112,10 +117,13 @@ internal static class KeyDocumentation
 
     public static readonly ApiResult[] OtherReadResults =
     [
-        new(300, "The key has siblings.", ApiContent.Json<KeyResponse>()) { Headers = ReadHeaders },
+        new(300, "The key has siblings. Merge them, and write the result with this context.", ApiContent.Json<KeyResponse>())
+        {
+            Headers = ReadHeaders,
+        },
         new(304, "The ETag matches."),
         Invalid,
-        ApiResult.Error(404, "The key has no value.") with { Headers = [Sloppy, Remote] },
+        ApiResult.Error(404, "The key has no value. A write with this context replaces no value.") with { Headers = [Sloppy, Remote] },
         Unavailable,
     ];
 }

@@ -17,7 +17,9 @@ internal static class KeyEndpoints
             "get", "Read a key", [Key.InPath(), .. ReadParameters],
             [new(200, "The value.", Value) { Headers = ReadHeaders }, .. OtherReadResults])
         {
-            Details = "Returns the raw value if the Accept header prefers application/octet-stream or the value's own content type.",
+            Details = "Returns the raw value if the Accept header prefers application/octet-stream, or the value's own content type "
+                + "other than application/json. Its ETag then ends in -raw. Responses have Vary: Accept and Cache-Control: no-cache. "
+                + "The expiry headers appear only for a single version. A key under last-write-wins never returns 300.",
         }),
         new("PUT /kv/{**key}", Rule, HandleAsync, () => DescribePut("put", Key.InPath())),
         new("DELETE /kv/{**key}", Rule, HandleAsync, () => DescribeDelete("delete", Key.InPath())),
@@ -37,9 +39,12 @@ internal static class KeyEndpoints
                 .. OtherReadResults,
             ])
         {
-            Details = "With key, this behaves like GET /kv/{key}. Without it, this lists keys and accepts only prefix, order, from, until, "
-                + "values, limit, cursor, r and timeout. With index, it accepts equals and incomplete instead of prefix and order. "
-                + "A short or empty page is not necessarily the last.",
+            Details = "With key, this behaves like GET /kv/{key}. Without it, this lists keys and accepts only prefix, order, from, "
+                + "until, values, json, limit, cursor, r and timeout. With index, it accepts equals and incomplete instead of prefix "
+                + "and order. Pages are also limited by size and time, so continue until there is no cursor. Only owners count toward "
+                + "r. Key order costs in proportion to the keys returned, and needs a read quorum of every partition, on nodes that "
+                + "have built their key index. Token order needs one partition's quorum at a time. It scans all data, unless the prefix "
+                + "matches at most 10,000 keys and 256 KiB of key names per node.",
         }),
         new("PUT /kv", Rule, HandleAsync, () => DescribePut("putByQuery", Key.AsRequired())),
         new("DELETE /kv", Rule, HandleAsync, () => DescribeDelete("deleteByQuery", Key.AsRequired())),
@@ -114,7 +119,7 @@ internal static class KeyEndpoints
         ],
         [WriteSuccess, .. WriteErrors, ApiResult.Error(415, "Content-Encoding is not supported.")])
     {
-        Details = "The body is the value. Its Content-Type is stored with it.",
+        Details = "The body is the value. Its Content-Type is stored with it. Send compressed data with a type such as application/gzip.",
         Body = new("*/*"),
     };
 
@@ -124,5 +129,8 @@ internal static class KeyEndpoints
             key, W, Strict, Replicas, Deadline, .. Conditions,
             Header(KvRequest.PrefixLengthHeader, "If the client deletes a whole prefix, its length in bytes. Used for the audit log."),
         ],
-        [WriteSuccess, .. WriteErrors]);
+        [WriteSuccess, .. WriteErrors])
+    {
+        Details = "It also succeeds if the key does not exist.",
+    };
 }

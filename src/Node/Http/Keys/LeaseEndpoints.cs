@@ -18,12 +18,20 @@ internal static class LeaseEndpoints
                 Key.AsRequired(), Ttl.AsRequired(), Holder, Deadline,
                 new("token", "The fencing token of the lease to renew. Requires holder.", ApiType.Integer),
                 new("name", "A display name for the holder."),
-                new("wait", "How many seconds to wait for the lease, up to 600.", ApiType.Number),
+                new("wait", "How many seconds to wait in the queue. Keep it below any proxy's timeout.", ApiType.Number),
             ],
-            ApiResult.Ok<LeaseResponse>("The lease."), Invalid, ApiResult.Error(423, "Another holder has the lease."), Unavailable)),
+            ApiResult.Ok<LeaseResponse>("The lease."), Invalid, ApiResult.Error(412, "The lease to renew is lost."),
+            ApiResult.Error(423, "Another holder has the lease."), Unavailable)
+        {
+            Details = "The lease lasts waited + ttl seconds from when the request was sent. A holder ID is generated if it is omitted. "
+                + "To poll instead of waiting, resend the same holder at intervals under 3 s, or it loses its place in the queue. "
+                + "Pollers without a holder share one place; while several compete, each attempt waits up to 250 ms for a release, so "
+                + "that the previous holder cannot take the lock back first. Listings show a lock with the content type "
+                + "text/vnd.akkakv.lease.",
+        }),
         new($"POST {ReleasePath}", RouteRule.Keys, (http, _) => ReleaseAsync(http), () => new(
             "release", "Release a lease", [Key.AsRequired(), Holder.AsRequired(), Deadline],
-            new(204, "The lease is released."), Invalid, Unavailable)),
+            new(204, "The lease is released."), Invalid, ApiResult.Error(412, "Another holder has the lease."), Unavailable)),
     ];
 
     private static async Task AcquireAsync(HttpContext http, WatchHandle watches, TimeProvider time)

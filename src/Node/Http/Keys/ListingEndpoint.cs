@@ -35,7 +35,8 @@ internal static class ListingEndpoint
     }
 
     private static async Task SendAsync(
-        HttpContext http, IListing listing, ValueFormat format, ImmutableArray<ScanRow> rows, string cursorPrefix, ReadOnlyMemory<byte> cursor)
+        HttpContext http, IListing listing, ValueFormat format, ImmutableArray<ScanRow> rows, string cursorPrefix,
+        ReadOnlyMemory<byte> cursor)
     {
         if (!cursor.IsEmpty) http.Response.Headers["X-AkkaKv-Cursor"] = cursorPrefix + Base64Url.EncodeToString(cursor.Span);
         http.Response.ContentType = "application/x-ndjson";

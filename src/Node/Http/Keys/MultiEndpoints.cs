@@ -14,16 +14,18 @@ internal static class MultiEndpoints
     public static HttpRoute[] Routes =>
     [
         new($"POST {GetPath}", RouteRule.Keys, (http, _) => GetAsync(http), () => new(
-            "getMany", "Read up to 1,000 keys", [R, Strict, Deadline, AsJson],
+            "getMany", "Read several keys", [R, Strict, Deadline, AsJson],
             ApiResult.Ok<MultiResponse>("One result per key."), Invalid, TooLarge, Unavailable)
         {
+            Details = "A value that does not fit in the response gets AnswerTooLarge. Read it separately.",
             Body = ApiContent.Json<MultiGetBody>(),
         }),
         new($"POST {PutPath}", RouteRule.Keys, (http, _) => PutAsync(http), () => new(
-            "putMany", "Write or delete up to 1,000 keys", [W, Strict, Ttl, Deadline],
+            "putMany", "Write or delete several keys", [W, Strict, Ttl, Deadline],
             ApiResult.Ok<MultiResponse>("One result per key."), Invalid, TooLarge, Unavailable)
         {
-            Details = "This is not a transaction. Each write succeeds or fails independently.",
+            Details = "This is not a transaction. Each write succeeds or fails independently. If an entry is malformed or the node is "
+                + "overloaded, the whole request is rejected and nothing is written.",
             Body = ApiContent.Json<MultiPutBody>(),
         }),
     ];

@@ -14,6 +14,9 @@ internal static class TransactionEndpoint
         "transact", "Run a transaction on strong keys", [Deadline, AsJson, IdempotencyKeyHeader, WriteIdHeader],
         [ApiResult.Ok<TransactionResponse>("The transaction has committed."), .. WriteErrors])
     {
+        Details = "Unknown and duplicate properties are rejected. A failed condition returns 412 with its index in condition. Too many "
+            + "entries, or a value or request that is too large, return 413. A key that is too long, or results that are too large, "
+            + "return 400. A large transaction runs beyond its timeout while it makes progress, so give the HTTP client a longer one.",
         Body = ApiContent.Json<TransactionBody>(),
     });
 

@@ -12,7 +12,9 @@ internal static class UpdateEndpoint
         "update", "Change a counter, set or map",
         [
             Key.AsRequired(), W, Strict, Replicas, Ttl, Deadline, IdempotencyKeyHeader, WriteIdHeader,
-            ApiParameter.Header(KvRequest.ContextHeader, "The context of a read. Removals apply only to what that read returned."),
+            ApiParameter.Header(KvRequest.ContextHeader,
+                "The context of a read. Removals apply only to what that read returned. An empty context removes nothing. Without the "
+                + "header, they apply to what was acknowledged before the request began."),
         ],
         ApiResult.Ok("The value after the update: an integer, an array or an object.", "application/json") with
         {
@@ -25,7 +27,11 @@ internal static class UpdateEndpoint
         ApiResult.Error(415, "Content-Encoding is not supported."),
         Unavailable)
     {
-        Details = "The cluster merges concurrent updates. An update creates a missing key. Without ttl, the key keeps its expiry.",
+        Details = "The cluster merges concurrent updates. An update creates a missing key. Without ttl, the key keeps its expiry. "
+            + "Unless the key is strong, the returned value may lack updates that other nodes have coordinated. The body is UTF-8 JSON, "
+            + "whatever its Content-Type; unknown and duplicate properties are rejected, and so are conditions. Until an upgrade is "
+            + "finalized, the response is 400. The key's content type is application/vnd.akkakv.TYPE+json, where TYPE is counter, set "
+            + "or map. A put of JSON with that content type replaces the key with such a value.",
         Body = ApiContent.Json<UpdateBody>(),
     });
 

@@ -38,8 +38,10 @@ internal sealed class WatchEndpoint : WatchResponse
         },
         Invalid, Unavailable)
     {
-        Details = "Delivers the current state of each changed key, at least once. Rapid changes may be coalesced. "
-            + "If the request accepts text/event-stream, a transient rejection is a failure event instead of status 503.",
+        Details = "Delivers the current state of each changed key, at least once. Rapid changes may be coalesced. If the request "
+            + "accepts text/event-stream, a transient rejection is a failure event instead of status 503. Only the last event of a "
+            + "batch has an id. A failure event ends the stream. Reconnect if nothing arrives for two keep-alive intervals. A client "
+            + "that reads nothing for that long while events are waiting is disconnected.",
     });
 
     /// <summary>An EventSource reconnects after a stream that has ended, but never after an error status.</summary>

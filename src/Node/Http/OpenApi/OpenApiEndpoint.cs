@@ -6,7 +6,7 @@ internal static class OpenApiEndpoint
     private static readonly Lazy<Task<byte[]>> Document = new(() => Task.Run(OpenApiGenerator.GenerateAsync));
 
     public static HttpRoute Route => new("GET /openapi.json", RouteRule.Open, HandleAsync, () => new(
-        "openApi", "Get this document", [], ApiResult.Ok("The OpenAPI document.", "application/json")))
+        "openApi", "Get the OpenAPI document", [], ApiResult.Ok("The OpenAPI document.", "application/json")))
     {
         IsOverridable = true,
     };

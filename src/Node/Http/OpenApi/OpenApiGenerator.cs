@@ -44,11 +44,13 @@ internal static class OpenApiGenerator
         {
             Title = "AkkaKv HTTP API",
             Version = typeof(OpenApiGenerator).Assembly.GetName().Version!.ToString(3),
-            Description = "Any node accepts any request. Every GET route also supports HEAD. Later releases may add response fields.",
+            Description = "Any node accepts any request. Every GET route also supports HEAD. Later releases may add response fields. "
+                + "The limits on sizes and counts are in docs/reference/limits.md.",
         };
         // Relative to the document's URL, because a proxy may serve the node under a path prefix.
         document.Servers = [new OpenApiServer { Url = "." }];
-        document.Tags = RouteTable.Groups.Select(group => new OpenApiTag { Name = group.Tag }).ToHashSet();
+        document.Tags = RouteTable.Groups
+            .Select(group => new OpenApiTag { Name = group.Tag, Description = ApiTags.Describe(group.Tag) }).ToHashSet();
         document.AddComponent<IOpenApiSecurityScheme>(TokenScheme, new OpenApiSecurityScheme
         {
             Type = SecuritySchemeType.Http,

@@ -23,16 +23,18 @@ internal sealed class RedisMeters
     public RedisMeters(Meter meter, Func<int> connections, Func<long> commands, ByteBudget input, ByteBudget output)
     {
         meter.CreateObservableGauge("akkakv.redis.connections", connections, "{connection}", "Open connections of Redis clients");
-        meter.CreateObservableCounter("akkakv.redis.commands", commands, "{command}", "Redis commands that have started");
+        meter.CreateObservableCounter("akkakv.redis.commands", commands, "{command}",
+            "Redis commands that were started, or queued in a transaction");
         meter.CreateObservableCounter(
             "akkakv.redis.rejections", () => Reasons.Select((reason, index) => Measure(_rejections[index], "reason", reason)),
-            "{rejection}", "Redis connections and commands that were rejected at a limit or for malformed input");
+            "{rejection}",
+            "Rejected Redis connections and commands, by reason (connections, protocol, command-size, timeout, login or output)");
         meter.CreateObservableCounter(
             "akkakv.redis.messages_dropped", () => DroppedMessages, "{message}",
             "Published messages that may not have reached a peer, because it was unresponsive or its lane failed");
         meter.CreateObservableGauge<long>(
             "akkakv.redis.buffers", () => [Measure(input.Used, "direction", "input"), Measure(output.Used, "direction", "output")],
-            "By", "Memory held by Redis commands and by unsent replies");
+            "By", "Memory of Redis commands and unsent replies, by direction, except for the redis-large accounts");
     }
 
     /// <summary>Changed only on the first loop.</summary>

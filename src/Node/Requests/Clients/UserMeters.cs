@@ -9,11 +9,12 @@ internal static class UserMeters
     {
         meter.CreateObservableGauge(
             "akkakv.requests.fair_window", () => monitor.Fairness.Window ?? 0, "{request}",
-            "Requests that a user may have in flight; 0 for any");
+            "Requests that fair admission allows each user in flight; 0 for no limit");
         Add("akkakv.user.requests", "{request}", "Requests that this node has received, by user", usage => usage.Requests);
         Add("akkakv.user.io", "By", "Bytes of keys and values in requests and responses, by user", usage => usage.Bytes);
-        Add("akkakv.user.errors", "{request}", "Requests that failed, by user", usage => usage.Errors);
-        Add("akkakv.user.throttled", "{request}", "Requests that fair admission or a rate limit has held back", usage => usage.Throttled);
+        Add("akkakv.user.errors", "{request}", "Requests that failed or were denied, by user", usage => usage.Errors);
+        Add("akkakv.user.throttled", "{request}",
+            "Requests that fair admission or a rate limit delayed or rejected, by user", usage => usage.Throttled);
 
         void Add(string name, string unit, string description, Func<Usage, long> valueOf) => meter.CreateObservableCounter(
             name,

@@ -38,11 +38,13 @@ internal sealed class FeedMonitor(NodeParts node)
     public void Show(Meter meter)
     {
         meter.CreateObservableGauge(
-            "akkakv.feed.size", () => Current().Select(feed => Measure(feed.Bytes, feed)), "By", "Size of a feed's log on this node");
+            "akkakv.feed.size", () => Current().Select(feed => Measure(feed.Bytes, feed)),
+            "By", "Uncompressed size of this node's log, by feed");
         meter.CreateObservableGauge(
             "akkakv.feed.covered", () => Current().Select(feed => Measure(feed.CoveredSeconds, feed)),
-            "s", "How long a change stays in a feed's log on this node");
-        meter.CreateObservableGauge("akkakv.feed.consumer_lag", Lags, "s", "Age of a consumer's oldest checkpoint");
+            "s", "How long a change stays in this node's log, by feed; less than the retention while the log is full");
+        meter.CreateObservableGauge("akkakv.feed.consumer_lag", Lags, "s",
+            "Age of the oldest checkpoint, by feed and consumer, as of the previous scrape");
     }
 
     private static Measurement<double> Measure(double value, FeedInfo feed) =>

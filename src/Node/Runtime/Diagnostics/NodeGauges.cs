@@ -38,15 +38,18 @@ internal static class NodeGauges
         meter.CreateObservableGauge("akkakv.requests.active", () => admission.TotalCount, "{request}", "Client requests in flight");
         meter.CreateObservableGauge(
             "akkakv.requests.limit", () => admission.Limit, "{request}", "Current limit on concurrent client requests");
-        meter.CreateObservableGauge("akkakv.watch.active", () => parts.Watches.Count, "{watch}", "Watches that this node serves");
+        meter.CreateObservableGauge("akkakv.watch.active", () => parts.Watches.Count, "{watch}",
+            "Watches that this node serves, including those of lock waiters");
     }
 
     private static void ShowBackground(Meter meter, BackgroundScheduler scheduler)
     {
         meter.CreateObservableCounter(
-            "akkakv.background.time", () => ByClass(work => scheduler.TimeOf(work).TotalSeconds), "s", "Time in which background work ran");
+            "akkakv.background.time", () => ByClass(work => scheduler.TimeOf(work).TotalSeconds),
+            "s", "Time in which background work ran, by class");
         meter.CreateObservableGauge(
-            "akkakv.background.share", () => ByClass(scheduler.ShareOf), "1", "Fraction of the time in which background work may run");
+            "akkakv.background.share", () => ByClass(scheduler.ShareOf),
+            "1", "Fraction of the time in which background work may run, by class");
 
         static IEnumerable<Measurement<double>> ByClass(Func<WorkClass, double> measure) => Enum.GetValues<WorkClass>().Select(work =>
             new Measurement<double>(measure(work), new KeyValuePair<string, object?>("class", work.ToString().ToLowerInvariant())));
@@ -59,7 +62,7 @@ internal static class NodeGauges
             () => Enum.GetValues<HealthState>().Select(kind => new Measurement<int>(
                 parts.Peers.Liveness.AllHealth.Count(health => health.Kind == kind),
                 new KeyValuePair<string, object?>("verdict", kind.ToString().ToLowerInvariant()))),
-            "{member}", "Other ring members by state (up, suspected or down), as seen by this node");
+            "{member}", "Other members as this node sees them, by verdict (up, suspected or down)");
         meter.CreateObservableGauge(
             "akkakv.clock.lead", () => parts.Context.Clocks.LeadMilliseconds,
             "ms", "How far this node's clock is ahead of the peer median");
@@ -67,17 +70,17 @@ internal static class NodeGauges
             "akkakv.lane.queued",
             () => parts.Peers.AllOutboxes.Where(lanes => IsMember(lanes.Key)).Select(lanes =>
                 new Measurement<int>(lanes.Sum(lane => lane.QueuedBytes), Of(parts, "peer", lanes.Key))),
-            "By", "Bytes queued for a member");
+            "By", "Bytes queued for a member, by peer");
         meter.CreateObservableCounter(
             "akkakv.lane.messages",
             () => parts.Peers.AllOutboxes.Where(lanes => IsMember(lanes.Key)).Select(lanes =>
                 new Measurement<long>(lanes.Sum(lane => lane.SentMessages), Of(parts, "peer", lanes.Key))),
-            "{message}", "Requests and responses sent to a member");
+            "{message}", "Requests and responses sent to a member, by peer; each chunk counts as one");
         meter.CreateObservableGauge(
             "akkakv.lane.open",
             () => parts.Peers.States.Where(peer => IsMember(peer.Key))
                 .Select(peer => new Measurement<int>(peer.Value.IsOpen ? 1 : 0, Of(parts, "peer", peer.Key))),
-            "1", "1 if the lane to a member is open, otherwise 0");
+            "1", "1 if the lane to a member is open, by peer");
 
         bool IsMember(ReplicaId peer) => parts.Context.Ring?.MemberOf(peer) is not null;
     }
@@ -86,13 +89,13 @@ internal static class NodeGauges
     {
         meter.CreateObservableGauge(
             "akkakv.data_center.reachable", () => ByDataCenter(remote => remote.IsReachable ? 1 : 0),
-            "{data_center}", "1 if this node reaches any member of another data center, otherwise 0");
+            "{data_center}", "1 if this node reaches any member of another data center, by remote");
         meter.CreateObservableGauge(
             "akkakv.data_center.inbound_lag", () => ByDataCenter(remote => remote.Lag.Inbound.TotalSeconds),
-            "s", "How far this node's data center is behind another");
+            "s", "How far this node's data center is behind another, by remote");
         meter.CreateObservableGauge(
             "akkakv.data_center.outbound_lag", () => ByDataCenter(remote => remote.Lag.Outbound.TotalSeconds),
-            "s", "How far another data center is behind this node's");
+            "s", "How far another data center is behind this node's, by remote");
 
         IEnumerable<Measurement<double>> ByDataCenter(Func<RemoteDataCenter, double> measure) => RemoteDataCenter.AllOf(parts)
             .Select(remote => new Measurement<double>(measure(remote), new KeyValuePair<string, object?>("remote", remote.Name)));
@@ -104,7 +107,7 @@ internal static class NodeGauges
             "akkakv.ring.epoch", () => parts.Context.Ring?.Document.Epoch ?? 0, "1", "This node's ring epoch; 0 if it has no ring");
         meter.CreateObservableGauge(
             "akkakv.ring.partitions_without_write_quorum", () => RingHealth.PartitionsWithoutWriteQuorum(parts),
-            "{partition}", "Partitions with too few reachable replicas for the default write quorum");
+            "{partition}", "Partitions with too few reachable, writable owners for the default write quorum");
         meter.CreateObservableGauge(
             "akkakv.ring.failures_survivable", () => RingHealth.FailuresSurvivable(parts), "{node}",
             "Additional node failures that the cluster can tolerate with every key available at the default quorums");
@@ -113,7 +116,7 @@ internal static class NodeGauges
             () => new[] { MovePhase.Pending, MovePhase.Moved }.Select(phase => new Measurement<int>(
                 parts.Context.Ring?.PartitionsIn(phase) ?? 0,
                 new KeyValuePair<string, object?>("phase", phase.ToString().ToLowerInvariant()))),
-            "{partition}", "Partitions that are moving to new owners");
+            "{partition}", "Partitions that are moving to new owners, by phase (pending or moved)");
         meter.CreateObservableGauge(
             "akkakv.transfer.arriving", () => parts.Moves.Statistics.Remaining,
             "{partition}", "Incoming partitions that have not finished streaming to this node");
@@ -149,7 +152,7 @@ internal static class NodeGauges
             _ = backup.RefreshAsync();
             return backup.Latest is { } latest ? [new(latest.AgeSeconds)] : Array.Empty<Measurement<long>>();
         },
-        "s", "Time since the latest successful backup began; absent if there has been none");
+        "s", "Time since the latest successful backup began, which a node learns one scrape late; absent if there is none");
 
     private static void ShowMemory(Meter meter, NodeDisk disk, MemoryAccountant requests)
     {
@@ -157,7 +160,7 @@ internal static class NodeGauges
         meter.CreateObservableGauge(
             "akkakv.memory.budget",
             () => disk.Memory.Parts.Select(part => new Measurement<long>(part.Bytes, new KeyValuePair<string, object?>("part", part.Name))),
-            "By", "The memory budget by consumer");
+            "By", "The memory budget, by part");
         meter.CreateObservableGauge(
             "akkakv.memory.cache_used", () => disk.Cache.UsedBytes, "By", "Size of the cached data blocks, indexes and filters");
         meter.CreateObservableGauge("akkakv.memory.requests_limit", () => requests.Limit, "By", "The memory that requests share");
@@ -165,7 +168,7 @@ internal static class NodeGauges
             "akkakv.memory.requests_used",
             () => requests.Accounts.Select(
                 account => new Measurement<long>(account.Used, new KeyValuePair<string, object?>("account", account.Name))),
-            "By", "The memory that requests hold, by consumer");
+            "By", "The memory that requests hold, by account");
     }
 
     private static void ShowDisk(Meter meter, NodeParts parts)
@@ -189,7 +192,7 @@ internal static class NodeGauges
             () => Estimate() is { } space
                 ? [Keys(space.LiveRows, "live"), Keys(space.TombstoneRows, "tombstone"), Keys(space.ExpiredRows, "expired")]
                 : Array.Empty<Measurement<long>>(),
-            "{key}", "Estimated keys on this node, by state (live, tombstone or expired)");
+            "{key}", "Estimated keys on this node, by state (live, tombstone or expired), as of the previous scrape");
         meter.CreateObservableGauge(
             "akkakv.space.reclaimable", () => Estimate()?.ReclaimableBytes ?? 0, "By", "Estimated SSTable bytes that compaction can free");
         meter.CreateObservableGauge(
@@ -210,7 +213,7 @@ internal static class NodeGauges
     {
         meter.CreateObservableGauge(
             "akkakv.certificate.remaining", () => Measure(state => (state.NotAfter - parts.Context.Time.GetUtcNow()).TotalSeconds),
-            "s", "Time until the first certificate in a listener's chain expires");
+            "s", "Time until the first certificate in a listener's chain expires; negative afterward");
         meter.CreateObservableGauge(
             "akkakv.certificate.lifetime", () => Measure(state => (state.NotAfter - state.NotBefore).TotalSeconds),
             "s", "Total validity period of the first certificate in a listener's chain to expire");

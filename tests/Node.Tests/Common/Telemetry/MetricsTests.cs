@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using System.Reflection;
 using System.Text.RegularExpressions;
@@ -50,14 +51,11 @@ public sealed partial class MetricsTests(SharedCluster shared)
     [Fact]
     public void Docs_should_list_exactly_the_existing_instruments()
     {
-        var page = File.ReadAllText(ConfigFile.RepositoryFile("docs/reference/metrics.md"))
-            + File.ReadAllText(ConfigFile.RepositoryFile("docs/reference/storage.md"));
-        var documented = Row().Matches(page).Select(match => match.Groups[1].Value).ToHashSet(StringComparer.Ordinal);
-        var there = new HashSet<string>(StringComparer.Ordinal);
+        var published = new ConcurrentDictionary<string, Instrument>();
         using var listener = new MeterListener();
         listener.InstrumentPublished = (instrument, _) =>
         {
-            if (instrument.Meter.Name is NodeMeters.Name or "AkkaKv.Storage") lock (there) there.Add(instrument.Name);
+            if (instrument.Meter.Name is NodeMeters.Name or "AkkaKv.Storage") published[instrument.Name] = instrument;
         };
         listener.Start();
 
@@ -66,13 +64,26 @@ public sealed partial class MetricsTests(SharedCluster shared)
         foreach (var property in typeof(NodeMeters).GetProperties(BindingFlags.Public | BindingFlags.Instance)) property.GetValue(node.Parts.Context.Meters);
         _ = new RedisMeters(node.Parts.Context.Meters.Meter, () => 0, () => 0, new ByteBudget(MemoryAccount.Standalone(0)), new ByteBudget(MemoryAccount.Standalone(0)));
 
-        lock (there)
+        // Each section of the page names the second parts of its instruments' names.
+        ReferencePage.AssertCurrent("metrics.md", groups => ReferencePage.Table(
+            ["Instrument", "Unit", "Type", "Meaning"],
+            published.Values.Where(instrument => instrument.Meter.Name == NodeMeters.Name && groups.Contains(instrument.Name.Split('.')[1]))
+                .OrderBy(instrument => instrument.Name, StringComparer.Ordinal)
+                .Select(instrument => new[] { $"`{instrument.Name}`", $"`{instrument.Unit}`", TypeOf(instrument), instrument.Description! })));
+
+        var pages = File.ReadAllText(ConfigFile.RepositoryFile("docs/reference/metrics.md"))
+            + File.ReadAllText(ConfigFile.RepositoryFile("docs/reference/storage.md"));
+        var documented = Row().Matches(pages).Select(match => match.Groups[1].Value).ToList();
+        var missing = string.Join(", ", published.Keys.Except(documented).Order());
+        Assert.True(missing.Length == 0, $"No section of docs/reference/metrics.md or storage.md lists {missing}.");
+        Assert.Empty(documented.Except(published.Keys));
+
+        static string TypeOf(Instrument instrument) => instrument.GetType().Name switch
         {
-            var bare = string.Join(", ", there.Except(documented).Order());
-            Assert.True(bare.Length == 0, $"docs/reference/metrics.md has no line for {bare}");
-            var invented = string.Join(", ", documented.Except(there).Order());
-            Assert.True(invented.Length == 0, $"docs/reference/metrics.md lists metrics that do not exist: {invented}");
-        }
+            "Counter`1" or "ObservableCounter`1" => "counter",
+            "Histogram`1" => "histogram",
+            _ => "gauge",
+        };
     }
 
     [Fact]
