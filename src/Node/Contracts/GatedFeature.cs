@@ -70,7 +70,7 @@ internal sealed record GatedFeature(string Name, NodeFeature Level, string Descr
 
     /// <summary>Earlier releases ignore the header, so one of their nodes could apply a retry again.</summary>
     public static GatedFeature IdempotencyKeys { get; } =
-        Add("idempotency-keys", NodeFeature.Version050, "Writing with an Idempotency-Key header");
+        Add("idempotency-keys", NodeFeature.Version050, "Writing with an idempotency key");
 
     public static IReadOnlyList<GatedFeature> All => Registered;
 

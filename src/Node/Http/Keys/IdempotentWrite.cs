@@ -3,13 +3,14 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>A write with an <c>Idempotency-Key</c>. It is sent with the write ID from its <see cref="IdempotencyReceipt"/>.</summary>
+/// <summary>A write with an idempotency key. It is sent with the write ID from its <see cref="IdempotencyReceipt"/>.</summary>
 /// <remarks>
-/// Only strong keys are accepted. On an ordinary key, a retry can replace a later value, or repeat an addition that a delete has removed.
+/// A put or delete of an ordinary key is rejected, because its retry can replace a later value. The header is not the common
+/// <c>Idempotency-Key</c>, because programs may already send that one with such writes.
 /// </remarks>
-internal sealed class IdempotentWrite(HttpClients clients, ReadOnlyMemory<byte> writtenKey, IdempotencyReceipt receipt)
+internal sealed class IdempotentWrite(HttpClients clients, WriteRequest firstWrite, IdempotencyReceipt receipt)
 {
-    public const string Header = "Idempotency-Key";
+    public const string Header = "X-AkkaKv-Idempotency-Key";
 
     private const int MaximumLength = 255;
 
@@ -37,7 +38,7 @@ internal sealed class IdempotentWrite(HttpClients clients, ReadOnlyMemory<byte> 
         var write = request as WriteRequest ?? ((Transact)request).Operations.OfType<WriteRequest>().First();
         var hash = request is Transact transaction ? TransactionCodec.HashOf(transaction) : HashOf(http.Request, write);
         var clients = http.RequestServices.GetRequiredService<HttpClients>();
-        return new IdempotentWrite(clients, write.Key, new IdempotencyReceipt(text, write.Key.Span, hash));
+        return new IdempotentWrite(clients, write, new IdempotencyReceipt(text, write.Key.Span, hash));
     }
 
     /// <summary>Sends a request that has been checked and admitted, so that a rejected caller leaves no receipt.</summary>
@@ -72,6 +73,6 @@ internal sealed class IdempotentWrite(HttpClients clients, ReadOnlyMemory<byte> 
     {
         if (clients.Node.Context.Ring is not { } ring) return HttpDoor.WaitingForRing(clients.Node);
         if (!GatedFeature.IdempotencyKeys.IsEnabledIn(ring.Document)) return new BadRequest(GatedFeature.IdempotencyKeys.Refusal);
-        return ring.Conflicts.IsStrong(writtenKey.Span) ? null : NotStrong;
+        return firstWrite is MergeableUpdate || ring.Conflicts.IsStrong(firstWrite.Key.Span) ? null : NotStrong;
     }
 }

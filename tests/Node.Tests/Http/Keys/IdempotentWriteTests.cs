@@ -5,7 +5,7 @@ namespace AkkaKv.Node.Tests;
 [Trait("Category", "Slow")]
 public sealed class IdempotentWriteTests(IdempotentWriteTests.StrongCluster fixture) : IClassFixture<IdempotentWriteTests.StrongCluster>
 {
-    private static readonly (string, string) Once = ("Idempotency-Key", "order 17");
+    private static readonly (string, string) Once = ("X-AkkaKv-Idempotency-Key", "order 17");
 
     private readonly string _key = $"s/{Guid.NewGuid():N}";
 
@@ -20,14 +20,14 @@ public sealed class IdempotentWriteTests(IdempotentWriteTests.StrongCluster fixt
         Assert.All(responses, response => Assert.True(response.Status == HttpStatusCode.OK, response.Text));
         Assert.Single(responses.Select(response => response.Text).Distinct());
         Assert.Equal("5", await ReadAsync());
-        await Cluster.Http.PostAsync($"/kv:add?key={_key}&by=5", "", ("Idempotency-Key", "order 18"));
+        await Cluster.Http.PostAsync($"/kv:add?key={_key}&by=5", "", ("X-AkkaKv-Idempotency-Key", "order 18"));
         Assert.Equal("10", await ReadAsync());
     }
 
     [Fact]
     public async Task Retry_should_not_undo_later_writes()
     {
-        var deletion = ("Idempotency-Key", "deletion");
+        var deletion = ("X-AkkaKv-Idempotency-Key", "deletion");
         var first = await Cluster[0].Http.PutAsync($"/kv/{_key}", "old", Once, ("X-AkkaKv-Context", ""));
         await Cluster[0].Http.DeleteAsync($"/kv/{_key}", deletion);
         await Cluster[0].Http.PutAsync($"/kv/{_key}", "new");
@@ -53,6 +53,25 @@ public sealed class IdempotentWriteTests(IdempotentWriteTests.StrongCluster fixt
         }
 
         Assert.Equal("2", await ReadAsync());
+    }
+
+    [Fact]
+    public async Task Concurrent_requests_should_add_once_to_an_ordinary_counter()
+    {
+        var target = $"/kv:update?key=ordinary/{_key}";
+        var responses = await Task.WhenAll(Enumerable.Range(0, 12).Select(
+            attempt => Cluster[attempt % 3].Http.PostAsync(target, """{"counter":{"add":5}}""", Once)));
+
+        Assert.All(responses, response => Assert.True(response.Status == HttpStatusCode.OK, response.Text));
+        Assert.Equal("5", (await Cluster.Http.GetAsync($"/kv/ordinary/{_key}?r=all")).Json.GetProperty("value").GetString());
+    }
+
+    [Fact]
+    public async Task Header_that_earlier_releases_ignored_should_still_be_ignored()
+    {
+        var response = await Cluster.Http.PutAsync($"/kv/ordinary/{_key}", "1", ("Idempotency-Key", "order 17"));
+
+        Assert.Equal(HttpStatusCode.NoContent, response.Status);
     }
 
     [Fact]
@@ -97,13 +116,12 @@ public sealed class IdempotentWriteTests(IdempotentWriteTests.StrongCluster fixt
     {
         var http = Cluster.Http;
         AssertRejected(await http.PutAsync("/kv/ordinary", "1", Once), "requires a strong key");
-        AssertRejected(await http.PostAsync("/kv:update?key=ordinary", """{"counter":{"add":1}}""", Once), "requires a strong key");
         AssertRejected(await http.PostAsync("/kv:put", WithKey("""{"writes":[{"key":"KEY","value":"1"}]}"""), Once), "does not support");
         AssertRejected(await http.PostAsync($"/kv:acquire?key={_key}&ttl=30", "", Once), "does not support");
         AssertRejected(await http.PutAsync($"/kv:elements?key={_key}", "{}", Once), "does not support");
         AssertRejected(await http.PutAsync($"/kv/{_key}", "1", Once, ("X-AkkaKv-Write-Id", $"{Guid.NewGuid():N}-1")), "not both");
-        AssertRejected(await http.PutAsync($"/kv/{_key}", "1", ("Idempotency-Key", "")), "1 to 255");
-        AssertRejected(await http.PutAsync($"/kv/{_key}", "1", ("Idempotency-Key", new string('k', 256))), "1 to 255");
+        AssertRejected(await http.PutAsync($"/kv/{_key}", "1", ("X-AkkaKv-Idempotency-Key", "")), "1 to 255");
+        AssertRejected(await http.PutAsync($"/kv/{_key}", "1", ("X-AkkaKv-Idempotency-Key", new string('k', 256))), "1 to 255");
 
         // Reads ignore the header.
         Assert.Equal(HttpStatusCode.NotFound, (await http.GetAsync("/kv/ordinary", Once)).Status);
