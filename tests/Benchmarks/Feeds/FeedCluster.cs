@@ -20,6 +20,22 @@ internal sealed class FeedCluster(AkkaKvServers nodes, NodeApi api, IAkkaKvClien
         0, count, new ParallelOptions { MaxDegreeOfParallelism = inFlight, CancellationToken = stop },
         async (number, _) => await client.PutAsync($"{prefix}{number}", Value, cancellationToken: CancellationToken.None));
 
+    /// <summary>Waits for the work that earlier steps have left, such as the index of a new feed's expiries.</summary>
+    public async Task WaitUntilIdleAsync()
+    {
+        const double IdleCores = 0.15;
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        limit.CancelAfter(ServerGroup.StartLimit);
+        using var polls = new PeriodicTimer(TimeSpan.FromSeconds(0.25));
+        double before;
+        do
+        {
+            before = nodes.CpuSeconds;
+            await polls.WaitForNextTickAsync(limit.Token);
+        }
+        while (nodes.CpuSeconds - before > IdleCores * polls.Period.TotalSeconds);
+    }
+
     private static byte[] RandomValue()
     {
         var value = new byte[100];

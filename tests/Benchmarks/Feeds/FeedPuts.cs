@@ -11,6 +11,10 @@ internal sealed class FeedPuts(FeedCluster cluster, Report report, FeedOptions o
     private readonly (string Name, PutTarget Target)[] _workloads =
     [
         ("puts of the prefix", new PutTarget(cluster.Client, "fed", Keys, FeedCluster.Value)),
+        ("puts of the prefix with a TTL", new PutTarget(cluster.Client, "fed/ttl", Keys, FeedCluster.Value)
+        {
+            Options = new AkkaKvWriteOptions { TimeToLive = TimeSpan.FromHours(1) },
+        }),
         ("other puts", new PutTarget(cluster.Client, "etc", Keys, FeedCluster.Value)),
     ];
 
@@ -41,6 +45,7 @@ internal sealed class FeedPuts(FeedCluster cluster, Report report, FeedOptions o
     private async Task MeasureAsync(string name, string system, PutTarget target, CancellationToken stop)
     {
         var length = new LoadLength(TimeSpan.FromSeconds(0.5), TimeSpan.FromSeconds(options.Seconds), int.MaxValue);
+        await cluster.WaitUntilIdleAsync();
         var before = await cluster.MetricsAsync();
         var result = await LoadAsync(name, system, target, length, stop);
         var after = await cluster.MetricsAsync();

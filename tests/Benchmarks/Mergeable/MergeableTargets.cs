@@ -53,7 +53,9 @@ internal abstract class WriteTarget(string prefix, int count) : ILoadTarget
 /// <summary>Overwrites keys with the same plain value.</summary>
 internal sealed class PutTarget(IAkkaKvClient client, string prefix, int count, byte[] value) : WriteTarget(prefix, count)
 {
-    protected override Task WriteAsync(int row) => client.PutAsync(KeyOf(row), value);
+    public AkkaKvWriteOptions? Options { get; init; }
+
+    protected override Task WriteAsync(int row) => client.PutAsync(KeyOf(row), value, Options);
 }
 
 /// <summary>Adds 1 to mergeable counters, or to strong ones.</summary>
