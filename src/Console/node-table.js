@@ -156,5 +156,6 @@ const spaceOf = ({ tableBytes, memtableBytes, freeBytes }) =>
   `${bytes(tableBytes + memtableBytes)} on disk${freeBytes === undefined ? '' : `, ${bytes(freeBytes)} free`}.`;
 
 const keysOf = ({ liveKeys, tombstones, expiredKeys, reclaimableBytes, purgeBlockedBy }) =>
-  `About ${number(liveKeys)} live and ${number(tombstones + expiredKeys)} deleted or expired keys; ${bytes(reclaimableBytes)} reclaimable.`
+  `About ${number(liveKeys)} live or recently expired keys and ${number(tombstones + expiredKeys)} to purge; `
+  + `${bytes(reclaimableBytes)} reclaimable.`
   + (purgeBlockedBy ? ` Purges are blocked: ${purgeBlockedBy}.` : '');

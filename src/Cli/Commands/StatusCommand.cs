@@ -159,8 +159,8 @@ internal static class StatusCommand
             if (space.LiveKeys is { } live)
             {
                 var total = status.EstimatedKeys is { } keys && keys != live ? $" (of {keys:N0} in the cluster)" : "";
-                yield return $"{status.Node} holds about {live:N0} live keys{total} and {space.Tombstones + space.ExpiredKeys:N0} deleted "
-                    + $"or expired keys; {Units.Bytes(space.ReclaimableBytes ?? 0)} is reclaimable";
+                yield return $"{status.Node} holds about {live:N0} live or recently expired keys{total} and "
+                    + $"{space.Tombstones + space.ExpiredKeys:N0} to purge; {Units.Bytes(space.ReclaimableBytes ?? 0)} is reclaimable";
             }
 
             if (space.PurgeBlockedBy is { } blocker)

@@ -125,6 +125,13 @@ public static class AkkaKvServiceCollectionExtensions
 
     private sealed class ProcessorService(IServiceProvider provider, Func<CancellationToken, Task> run) : BackgroundService
     {
+        /// <summary>A host that stops because of a failed service would otherwise exit with 0, and not be restarted.</summary>
+        public override async Task StopAsync(CancellationToken cancellationToken)
+        {
+            await base.StopAsync(cancellationToken).ConfigureAwait(false);
+            if (ExecuteTask is { IsFaulted: true } failed) await failed.ConfigureAwait(false);
+        }
+
         protected override async Task ExecuteAsync(CancellationToken stoppingToken)
         {
             foreach (var declarations in provider.GetServices<IHostedService>().OfType<DeclarationService>())

@@ -22,6 +22,10 @@ internal static partial class FeedLog
         + "Declare one with 'akkakv cluster feed'.")]
     public static partial void FeedMissing(this ILogger logger, string consumer, string prefix);
 
+    [LoggerMessage(
+        LogLevel.Error, "The consumer '{Consumer}' needs the read right to the prefix '{Prefix}', and the write right to '{StatePrefix}'.")]
+    public static partial void RightsMissing(this ILogger logger, string consumer, string prefix, string statePrefix);
+
     [LoggerMessage(LogLevel.Error, "The handler of the consumer '{Consumer}' has failed for range {Range}. The batch will be retried.")]
     public static partial void HandlerFailed(this ILogger logger, Exception error, string consumer, int range);
 

@@ -21,6 +21,11 @@ internal sealed class FeedWorker(FeedConsumer consumer, Func<KeyPart, AkkaKvLeas
                 await Task.Delay(consumer.RoundInterval, consumer.Time, cancellationToken).ConfigureAwait(false);
             }
         }
+        catch (AkkaKvException e) when (e.Failure is Forbidden)
+        {
+            consumer.Logger.RightsMissing(consumer.Name, consumer.Prefix, $"{ConsumerKeys.Prefix}{consumer.Name}/");
+            throw;
+        }
         finally
         {
             await Task.WhenAll(_ranges.Keys.ToList().Select(ReleaseAsync)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Security;
 using System.Runtime.CompilerServices;
+using System.Security.Authentication;
 using System.Text.Json;
 
 namespace AkkaKv.Protocol;
@@ -282,6 +283,8 @@ internal sealed class HttpTransport : IDisposable
     {
         OperationCanceledException => $"{address} did not respond in time",
         InvalidDataException => $"invalid response from {address}: {e.Message.TrimEnd('.')}",
+        { InnerException: AuthenticationException tls } =>
+            $"no connection to {address}: {tls.Message.TrimEnd('.')} (for a cluster with its own CA, set CaFile)",
         _ => $"no connection to {address}: {(e.InnerException ?? e).Message.TrimEnd('.')}",
     };
 

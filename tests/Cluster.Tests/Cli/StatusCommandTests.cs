@@ -60,7 +60,7 @@ public sealed class StatusCommandTests
 
         Assert.Contains(
             """
-            n1 holds about 1,500,000 live keys (of 3,000,000 in the cluster) and 4,200 deleted or expired keys; 5.00 MB is reclaimable
+            n1 holds about 1,500,000 live or recently expired keys (of 3,000,000 in the cluster) and 4,200 to purge; 5.00 MB is reclaimable
             Purges are blocked: [n4] holds stray copies
             """,
             run.Text, StringComparison.Ordinal);

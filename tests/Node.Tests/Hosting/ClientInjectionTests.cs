@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
+using AkkaKv.Protocol;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -51,6 +52,18 @@ public sealed class ClientInjectionTests(SharedCluster shared)
         // Degraded, not unhealthy: a cluster outage must not restart the application.
         Assert.Equal((HealthStatus.Healthy, HealthStatus.Degraded), (health.Entries["akkakv-orders"].Status, health.Entries["akkakv-away"].Status));
         Assert.NotEmpty(health.Entries["akkakv-away"].Description!);
+    }
+
+    [Fact]
+    public async Task Health_check_should_need_no_grant()
+    {
+        await using var cluster = await OneNode.StartAsync();
+        await cluster[0].UseAsync(TestUsers.Policy(AccessMode.Enforced));
+        var connection = $"{cluster.Http.Address};User=ann;Password={TestUsers.Ann.Split(':', 2)[1]}";
+        await using var services = Services(new() { ["ConnectionStrings:akkakv"] = connection }, services => services.AddAkkaKvClient());
+
+        await Eventually.HoldsAsync(async () => (await HealthAsync(services)).Status == HealthStatus.Healthy, "the check succeeds");
+        Assert.IsType<Forbidden>(await services.GetRequiredService<IAkkaKvClient>().SendAsync(new Get("akkakv/health")));
     }
 
     [Fact]

@@ -167,6 +167,27 @@ public sealed class FeedProcessorTests
     }
 
     [Fact]
+    public async Task Consumer_without_rights_should_name_them_and_fail_its_host()
+    {
+        await using var cluster = await StartAsync(nodes: 1);
+        await cluster[0].UseAsync(TestUsers.Policy(AccessMode.Enforced));
+        var log = new LogLines(LogLevel.Error);
+        using var loggers = new LoggerFactory([log.AsProvider()]);
+        await using var kv = AkkaKvCluster.Connect(new AkkaKvOptions
+        {
+            Endpoints = [$"{cluster.Http.Address};User=ann;Password={TestUsers.Ann.Split(':', 2)[1]}"],
+            Timeout = Eventually.Limit,
+            LoggerFactory = loggers,
+        });
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddSingleton(kv).AddAkkaKvFeedProcessor<int>("copy", "app/", (_, batch, _) => ApplyAsync(batch));
+
+        await Assert.ThrowsAsync<AkkaKvAccessException>(() => builder.Build().RunAsync().WaitAsync(Eventually.Limit));
+
+        Assert.Contains("The consumer 'copy' needs the read right to the prefix 'app/', and the write right to 'akkakv-consumers/copy/'.", log.Lines);
+    }
+
+    [Fact]
     public async Task Feed_should_be_changed_and_dropped()
     {
         await using var cluster = await StartAsync(nodes: 1);

@@ -50,6 +50,16 @@ public sealed class ConfigurationTests
             Shown(settings.Effective().Single(setting => setting.Key == "akka.remote.retry-gate-closed-for")));
     }
 
+    [Fact]
+    public void Variables_of_a_client_should_be_ignored()
+    {
+        using var file = new ConfigFile("akkakv.node.name = n1");
+
+        var settings = NodeSettings.FromFile(file.Path, environment: new Dictionary<string, string> { ["AkkaKv__Client__Password"] = "secret" });
+
+        Assert.DoesNotContain(settings.Effective(), setting => setting.Key.StartsWith("akkakv.client.", StringComparison.Ordinal));
+    }
+
     [Theory]
     [InlineData("AKKAKV__HTTP__PROT", "1", "akkakv.http.prot is not a known setting; did you mean akkakv.http.port?")]
     [InlineData("AKKAKV__HTTP__PORT", "eighty", "akkakv.http.port is 'eighty'")]

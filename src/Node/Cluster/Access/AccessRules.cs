@@ -18,7 +18,7 @@ internal static class AccessRules
     /// <summary>Does not allocate for single-key requests.</summary>
     public static bool Allows(Caller caller, IProtocolMessage message) => message switch
     {
-        // Every user's journal needs this key, which holds only the times of backups.
+        // Every user's journal and health check need this key, which holds only the times of backups.
         Get get when get.Key.Span.SequenceEqual(RunningBackups.Key) => HasLogin(caller) || caller.Has(AccessRight.Read, get.Key.Span),
         Get get => caller.Has(AccessRight.Read, get.Key.Span),
         WriteRequest write => caller.Has(AccessRight.Write, write.Key.Span),

@@ -15,6 +15,9 @@ internal static class EnvironmentSettings
 {
     private const string Single = "AKKAKV_";
 
+    /// <summary>These variables configure the client of an application, which may share its environment with a node.</summary>
+    private const string OfClient = "AKKAKV__CLIENT__";
+
     private static readonly string[] Prefixes = ["AKKAKV__", "AKKA__"];
 
     /// <summary>The environment variables of this process.</summary>
@@ -35,7 +38,7 @@ internal static class EnvironmentSettings
         {
             var origin = new SettingOrigin(name);
             var text = new SettingText(ShellText.Of(value), origin) { IsFromShell = true };
-            if (text.Text.Length == 0) continue;
+            if (text.Text.Length == 0 || name.StartsWith(OfClient, StringComparison.OrdinalIgnoreCase)) continue;
             if (!Prefixes.Any(prefix => name.StartsWith(prefix, StringComparison.OrdinalIgnoreCase)))
             {
                 // Kubernetes generates similar variables for services. Their values are URLs.

@@ -13,7 +13,7 @@ namespace AkkaKv.Protocol;
 internal sealed class RunningBackups(PersistenceRequests requests)
 {
     /// <summary>The only key of the nodes' own that clients may read. Its value is a <see cref="BackupList"/>.</summary>
-    public static ReadOnlySpan<byte> Key => "\0akkakv/backups"u8;
+    public static ReadOnlySpan<byte> Key => SharedKeys.RunningBackups;
 
     /// <summary>The backups in a read of <see cref="Key"/>. Concurrent versions merge into their union.</summary>
     public static IEnumerable<ListedBackup> Of(ClientReply reply) => reply is Found found
