@@ -32,6 +32,7 @@ internal sealed class ChangeLog : IChangeSink
     private readonly ChangeSessions _sessions;
     private readonly CommitOrder _commits;
     private readonly InheritedLogs _inherited;
+    private readonly StoredCoverage _coverage;
     private readonly ChangeLogUpkeep _upkeep;
     private readonly ChangeLogReader _reader;
     private readonly List<LoggedPrefix> _matches = [];
@@ -47,15 +48,15 @@ internal sealed class ChangeLog : IChangeSink
         _logged = new LoggedPrefixes(environment.Self, environment.Settings);
         _sessions = new ChangeSessions(environment, _logged);
         _inherited = new InheritedLogs(environment, _lock);
-        var coverage = new StoredCoverage(environment, _logged, _lock);
-        Load(coverage, ring);
+        _coverage = new StoredCoverage(environment, _logged, _lock);
+        Load(ring);
         var lastPosition = _logged.Journals.Max(journal => journal.LastPosition);
         _commits = new CommitOrder(_sessions, Math.Max((long)environment.Start << CounterBits, lastPosition));
-        _upkeep = new ChangeLogUpkeep(environment, _logged, _lock, _commits, coverage, _inherited);
+        _upkeep = new ChangeLogUpkeep(environment, _logged, _lock, _commits, _coverage, _inherited);
         _reader = new ChangeLogReader(environment, _logged, _lock);
         _ring = ring;
         // A member that has crashed just after it joined has logged all its changes, although it has not saved that yet.
-        var hasJustJoined = ring?.StateOf(environment.Self) == RingMemberState.Joining && !coverage.HasSavedBefore
+        var hasJustJoined = ring?.StateOf(environment.Self) == RingMemberState.Joining && !_coverage.HasSavedBefore
             && GatedFeature.Feeds.IsEnabledIn(ring.Document);
         lock (_lock) UseFeeds(hasJustJoined);
     }
@@ -72,6 +73,15 @@ internal sealed class ChangeLog : IChangeSink
         {
             if (_isActive) return true;
             lock (_lock) return _upkeep.HasRows;
+        }
+    }
+
+    /// <summary>True while this member must not become an owner, because a crash would then leave a gap at the start of its log.</summary>
+    public bool DelaysJoin
+    {
+        get
+        {
+            lock (_lock) return _coverage.AwaitsFirstSave && _ring?.StateOf(_environment.Self) == RingMemberState.Joining;
         }
     }
 
@@ -155,6 +165,9 @@ internal sealed class ChangeLog : IChangeSink
                 case ChangeRead read:
                     _reader.Read(read, respond);
                     break;
+                case ChangeExport when _coverage.AwaitsFirstSave:
+                    respond(new ReplicaRefusal(RefusalReason.Overloaded, "the change log has not saved its coverage yet"));
+                    break;
                 case ChangeExport export:
                     _reader.Export(export, respond);
                     break;
@@ -190,7 +203,7 @@ internal sealed class ChangeLog : IChangeSink
         lock (_lock) return _upkeep.DiscardAsync();
     }
 
-    private void Load(StoredCoverage coverage, Ring? ring)
+    private void Load(Ring? ring)
     {
         var (store, self) = (_environment.Store, _environment.Self);
         try
@@ -202,7 +215,7 @@ internal sealed class ChangeLog : IChangeSink
                     store.Load(self, _logged.JournalOf(journal));
             }
 
-            coverage.Load(ring);
+            _coverage.Load(ring);
         }
         catch (Exception e) when (ChangeStore.IsDiskFailure(e))
         {

@@ -16,7 +16,10 @@ internal sealed class StoredCoverage(ChangeLogEnvironment environment, LoggedPre
     /// <summary>False if no earlier start has saved the log's state.</summary>
     public bool HasSavedBefore { get; private set; } = true;
 
-    public bool MustSave => logged.HasUnsaved || IsInvalid || (_isStateOutdated && !logged.IsEmpty);
+    /// <summary>True while something is logged, but this start has not saved the state.</summary>
+    public bool AwaitsFirstSave => _isStateOutdated && !logged.IsEmpty;
+
+    public bool MustSave => logged.HasUnsaved || IsInvalid || AwaitsFirstSave;
 
     private ChangeStore Store => environment.Store;
 

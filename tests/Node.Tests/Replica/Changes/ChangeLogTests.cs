@@ -56,6 +56,21 @@ public sealed class ChangeLogTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Joining_member_should_neither_become_an_owner_nor_hand_over_before_its_coverage_is_durable()
+    {
+        var ring = Rings.Of(new ReplicaId(1), new ReplicaId(2), new ReplicaId(3));
+        var joining = ring.Members[0] with { Name = "joining", ReplicaId = Self, Port = 7, State = RingMemberState.Joining };
+        _log.UseRing(new Ring(ring with { Members = ring.Members.Add(joining) }));
+
+        Assert.True(_log.DelaysJoin);
+        Assert.IsType<ReplicaRefusal>(await AskAsync(new ChangeExport(default)));
+
+        Assert.False(_log.DelaysJoin);
+        var rows = Assert.IsType<ExportedChanges>(await AskAsync(new ChangeExport(default))).Rows;
+        Assert.Equal([ChangeRows.StateJournal, ChangeRows.CoverageJournal], rows.Select(row => ChangeRows.ReadKey(row.Key.Span).Journal));
+    }
+
+    [Fact]
     public async Task Changes_should_be_sent_again_until_they_are_acknowledged()
     {
         var start = await SubscribeAsync(1, "a");
