@@ -49,9 +49,9 @@ internal sealed class SimMover
     {
         var report = _moves.Report(_node.Id, _node.Replica.TakenEpoch, _node.Ring, _node.Replica.Hints, _ => isCompared);
         if (!Simulation.HandsOver) report = report with { HoldsOnlyItsOwn = isCompared };
-        if (_node.Watches is { Log.DelaysJoin: true }) report = report with { Pulled = [] };
-        var holdsLog = _node.Watches is { HasHandedOver: false } && _node.Ring.LeaveStageOf(_node.Id) >= LeaveStage.ServesNoReads;
-        return holdsLog ? report with { HoldsOnlyItsOwn = false } : report;
+        return _node.Watches is { } watches
+            ? ChangeLogDelays.Apply(report, _node.Ring.LeaveStageOf(_node.Id), watches.Log.DelaysJoin, watches.HasHandedOver)
+            : report;
     }
 
     public override string ToString() => _moves.Report(_node.Id, 0).Detail;

@@ -321,9 +321,8 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
     private MoveReport OwnReport()
     {
         var report = _moves.Report(_node.Self, _disk.AppliedRing.Epoch, _node.Ring, _disk.Hints, _repairs.IsComparedSince);
-        if (_disk.Changes.DelaysJoin) report = report with { Pulled = [] };
-        var holdsLog = _node.Ring?.LeaveStageOf(_node.Self) >= LeaveStage.ServesNoReads && !_watches.HasHandedOver;
-        return _drain.IsPending || holdsLog ? report with { HoldsOnlyItsOwn = false } : report;
+        report = ChangeLogDelays.Apply(report, _node.Ring?.LeaveStageOf(_node.Self), _disk.Changes.DelaysJoin, _watches.HasHandedOver);
+        return _drain.IsPending ? report with { HoldsOnlyItsOwn = false } : report;
     }
 
     /// <summary>True while partitions move, members join or leave, or rules change, so that a next step may be due.</summary>
