@@ -1,16 +1,17 @@
 using System.Text.RegularExpressions;
+using Xunit;
 
-namespace AkkaKv.Node.Tests;
+namespace AkkaKv.Testing;
 
 /// <summary>A page of the manual whose sections between <c>generated</c> comments come from the code.</summary>
-internal static partial class ReferencePage
+public static partial class ReferencePage
 {
     /// <summary>Fails if a generated section is outdated. With <c>AKKAKV_WRITE_DOCS=1</c>, rewrites the page instead.</summary>
     /// <param name="name">The file name in <c>docs/reference</c>.</param>
     /// <param name="generate">Returns the lines of a section, given the words that follow <c>generated</c> in its comment.</param>
     public static void AssertCurrent(string name, Func<string[], IEnumerable<string>> generate)
     {
-        var path = ConfigFile.RepositoryFile($"docs/reference/{name}");
+        var path = Path.Combine(Command.Repository, "docs", "reference", name);
         var page = File.ReadAllText(path).ReplaceLineEndings("\n");
         Assert.Matches(Section(), page);
         var current = Section().Replace(page, section =>
