@@ -10,7 +10,7 @@ export function showIndexes({ indexes }) {
   return [
     h('h2', {}, 'Indexes'),
     h('table', {},
-      h('thead', {}, h('tr', {}, ['Name', 'Keys', 'Field', 'State', 'Size'].map(title => h('th', { scope: 'col' }, title)))),
+      h('thead', {}, h('tr', {}, ['Name', 'Keys', 'Field', 'State', 'In tables'].map(title => h('th', { scope: 'col' }, title)))),
       h('tbody', {}, indexes.map(index => h('tr', {},
         h('th', { scope: 'row' }, index.name),
         h('td', {}, index.prefix ? h('span', { class: 'mono' }, index.prefix) : 'All keys'),

@@ -12,7 +12,7 @@ internal static class IndexText
             var keys = index.Prefix.Length == 0 ? "all keys" : $"'{ReadableText.Of(index.Prefix)}'";
             var state = index.IsReady ? "is ready" : FormattableString.Invariant($"is {Math.Floor(100 * index.Progress)}% built");
             yield return $"The index {ReadableText.Of(index.Name)} of {ReadableText.Of(index.Path)} in {keys} {state}, "
-                + $"and takes {Units.Bytes(index.Bytes)} on the reachable nodes";
+                + $"and has {Units.Bytes(index.Bytes)} in tables on the reachable nodes";
         }
     }
 

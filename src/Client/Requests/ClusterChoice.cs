@@ -104,8 +104,9 @@ internal sealed partial class ClusterChoice(IReadOnlyList<NodeLink> addresses, G
     }
 
     /// <summary>Describes an address of another cluster, as a clause.</summary>
-    public string Mismatch(NodeLink address, Guid clusterId) =>
-        $"{address.Address} belongs to another cluster ({clusterId}, not {Current})";
+    public string Mismatch(NodeLink address, Guid clusterId) => _mayFollow
+        ? $"{address.Address} belongs to another cluster ({clusterId}, not {Current})"
+        : $"{address.Address} belongs to another cluster ({clusterId}, but the client's ClusterId is set to {Current})";
 
     /// <summary>A link to the current cluster is not asked again while it is open.</summary>
     private Guid? IdOf(NodeLink address, long now) =>

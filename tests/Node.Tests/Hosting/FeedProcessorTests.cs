@@ -207,6 +207,19 @@ public sealed class FeedProcessorTests
     }
 
     [Fact]
+    public async Task Feed_should_not_stage_the_rule_of_its_consumers_a_second_time()
+    {
+        await using var cluster = await OneNode.StartAsync();
+        await cluster.Http.PostAsync("/cluster/plan:rule?prefix=akkakv-consumers/&policy=strong", "");
+
+        var plan = await cluster.Http.PostAsync("/cluster/plan:feed?prefix=item/&retention=3600", "");
+
+        var edits = plan.Json.GetProperty("edits").EnumerateArray().Select(edit => edit.GetString()).ToList();
+        Assert.Equal(2, edits.Count);
+        Assert.Equal("keys that begin with 'akkakv-consumers/': strong", edits[0]);
+    }
+
+    [Fact]
     public async Task Source_should_emit_decoded_changes()
     {
         await using var cluster = await StartAsync(nodes: 1);

@@ -51,7 +51,9 @@ public sealed class ClusterChoiceTests
     public void Client_should_never_use_another_cluster_than_the_expected_one()
     {
         Start(Own, (First, Other));
-        Assert.Contains($"another cluster ({Other}, not {Own})", Assert.IsType<NotReady>(Put()).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            $"another cluster ({Other}, but the client's ClusterId is set to {Own})", Assert.IsType<NotReady>(Put()).Message,
+            StringComparison.Ordinal);
 
         _clusters[First] = Own;
         Assert.IsType<Written>(Put());

@@ -15,7 +15,8 @@ internal static class FeedStaging
         var staged = node.RingChanges.Staged;
         staged.Add(ring.Document, edit, node.Peers.Features);
         var policy = ring.Conflicts.Of(ConsumerRule.Prefix.AsSpan());
-        var hasRule = policy == ConflictPolicy.Strong || ConflictPolicies.IsBecoming(policy) || staged.All.Contains(ConsumerRule);
+        var isStaged = staged.All.OfType<RuleEdit>().Any(rule => rule.Prefix.SequenceEqual(ConsumerRule.Prefix));
+        var hasRule = isStaged || policy == ConflictPolicy.Strong || ConflictPolicies.IsBecoming(policy);
         if (edit.Retention is not null && ring.Document.Feeds.IsEmpty && !hasRule)
             staged.Add(ring.Document, ConsumerRule, node.Peers.Features);
     }

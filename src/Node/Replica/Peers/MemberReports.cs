@@ -9,15 +9,16 @@ internal delegate Task<NodeReport?> RequestMemberReport(RingMember member, NodeR
 
 /// <summary>Gathers the members' reports (<see cref="SelfReport"/>) for the cluster status.</summary>
 /// <remarks>
-/// Concurrent callers share one round of requests, and its result is cached for <see cref="Freshness"/>. Members that are unreachable or
-/// whose release does not support reports are skipped. Reports stay raw JSON, because their fields depend on the sender's release.
+/// Concurrent callers share one round of requests, and its result is cached for <see cref="Freshness"/>, or until the ring changes. Members
+/// that are unreachable or whose release does not support reports are skipped. Reports stay raw JSON, because their fields depend on the
+/// sender's release.
 /// </remarks>
 internal sealed class MemberReports(NodeContext node, PeerTable peers, RequestMemberReport send)
 {
     private static readonly TimeSpan Freshness = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<bool, (long At, Task<ImmutableDictionary<ReplicaId, JsonElement>> Reports)> _latest = [];
+    private readonly Dictionary<bool, (long At, long RingEpoch, Task<ImmutableDictionary<ReplicaId, JsonElement>> Reports)> _latest = [];
     private ImmutableDictionary<ReplicaId, SecurityInfo> _security = [];
     private ImmutableDictionary<ReplicaId, SpaceInfo> _space = [];
     private ImmutableDictionary<ReplicaId, IReadOnlyList<LocalIndexInfo>> _indexes = [];
@@ -79,10 +80,10 @@ internal sealed class MemberReports(NodeContext node, PeerTable peers, RequestMe
     {
         lock (_gate)
         {
-            if (_latest.TryGetValue(withHistory, out var latest) && node.Time.GetElapsedTime(latest.At) < Freshness)
-                return latest.Reports;
+            var isRecent = _latest.TryGetValue(withHistory, out var latest) && node.Time.GetElapsedTime(latest.At) < Freshness;
+            if (isRecent && latest.RingEpoch >= ring.Epoch) return latest.Reports;
             var reports = RequestAllAsync(ring, new NodeReportQuery(withHistory));
-            _latest[withHistory] = (node.Time.GetTimestamp(), reports);
+            _latest[withHistory] = (node.Time.GetTimestamp(), ring.Epoch, reports);
             return reports;
         }
     }

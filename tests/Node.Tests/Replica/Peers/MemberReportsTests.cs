@@ -25,6 +25,18 @@ public sealed class MemberReportsTests : IDisposable
     }
 
     [Fact]
+    public async Task New_ring_should_start_a_new_round_because_it_may_have_new_members()
+    {
+        var reports = Reports(_ => "{}");
+        await reports.GatherAsync(_node.Ring, withHistory: false);
+
+        await reports.GatherAsync(new Ring(_node.Document with { Epoch = _node.Document.Epoch + 1 }), withHistory: false);
+        await reports.GatherAsync(_node.Ring, withHistory: false);
+
+        Assert.Equal(["n1", "n1"], _asked);
+    }
+
+    [Fact]
     public async Task Only_reachable_members_that_support_reports_should_be_queried()
     {
         _node.Reaches(LoneNode.Second, LoneNode.Third);
