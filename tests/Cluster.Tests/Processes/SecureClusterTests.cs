@@ -125,12 +125,13 @@ public sealed partial class SecureClusterTests : IDisposable
     private SslClientAuthenticationOptions Trust() =>
         TrustAnchors.ForClient([X509CertificateLoader.LoadCertificateFromFile(_folder["certs/ca.crt"])]);
 
-    private IAkkaKvClient Connect(string user)
+    private IAkkaKvClient Connect(string user) => AkkaKvCluster.Connect(new AkkaKvOptions
     {
-        var tls = Trust();
-        tls.ClientCertificates = [X509Certificate2.CreateFromPemFile(_folder[$"certs/client.{user}.pem"])];
-        return AkkaKvCluster.Connect(new AkkaKvOptions { Endpoints = ["https://localhost:21083"], Tls = tls, Timeout = Limit });
-    }
+        Endpoints = ["https://localhost:21083"],
+        CaFile = _folder["certs/ca.crt"],
+        Tls = new() { ClientCertificates = [X509Certificate2.CreateFromPemFile(_folder[$"certs/client.{user}.pem"])] },
+        Timeout = Limit,
+    });
 
     /// <summary>The status of an anonymous request on a new connection; null if the node does not listen yet.</summary>
     private async Task<HttpStatusCode?> StatusAsync(int port, string path, Action<string?>? presented = null)
