@@ -11,6 +11,9 @@ namespace AkkaKv.Deployment.Tests;
 public sealed class ZoneTests(ITestOutputHelper output)
 {
     /// <summary>Autoscaling without signals, so that only the limits resize the cluster. Nine pods share six machines.</summary>
+    /// <remarks>
+    /// A strong key waits for its new owners to start. Three that start together on the test's CPUs can exceed the default request timeout.
+    /// </remarks>
     private const string Settings = """
         components: [../../components/autoscale, ../../components/small]
         patches:
@@ -26,6 +29,7 @@ public sealed class ZoneTests(ITestOutputHelper output)
                       - name: akkakv
                         env:
                           - { name: AKKAKV__CLUSTER__PARTITIONS, value: "16" }
+                          - { name: AKKAKV__REQUEST__TIMEOUT, value: 15s }
                           - { name: AKKAKV__AUTOSCALE__CPU_PERCENT__HIGH, value: "0" }
                           - { name: AKKAKV__AUTOSCALE__LOOP_PERCENT__HIGH, value: "0" }
                           - { name: AKKAKV__AUTOSCALE__P99__HIGH, value: 0s }
@@ -43,7 +47,7 @@ public sealed class ZoneTests(ITestOutputHelper output)
     {
         using var manifests = new ManifestFolder();
         await using var cluster = await TestCluster.StartAsync(output);
-        using var installation = new Installation(cluster, timeout: TimeSpan.FromSeconds(5));
+        using var installation = new Installation(cluster, timeout: TimeSpan.FromSeconds(20));
         await installation.PrepareAsync(manifests);
         // The first pod scales the set to three.
         await cluster.KubectlAsync("apply", "-k", manifests[manifests.Overlay("single", $"resources: [../../base]\n{Settings}")]);
