@@ -13,10 +13,10 @@ public sealed class FailoverSimulationTests(ITestOutputHelper output)
 
     /// <summary>Each search starts at the seed that last exposed the bug. An outdated seed only makes it longer.</summary>
     [Theory]
-    [InlineData(nameof(FailoverBug.StaysAtTiebreaker), 43)]
+    [InlineData(nameof(FailoverBug.StaysAtTiebreaker), 150)]
     [InlineData(nameof(FailoverBug.LostHintsForgotten), 3)]
-    [InlineData(nameof(FailoverBug.CrashIgnored), 52)]
-    [InlineData(nameof(FailoverBug.PinIgnored), 2)]
+    [InlineData(nameof(FailoverBug.CrashIgnored), 81)]
+    [InlineData(nameof(FailoverBug.PinIgnored), 5)]
     public void Planted_bug_should_be_detected(string bug, int firstSeed) =>
         Seeds.Find(output, bug, (firstSeed, firstSeed + 150), seed => FailoverRun.Run(seed, null, Enum.Parse<FailoverBug>(bug)));
 }
