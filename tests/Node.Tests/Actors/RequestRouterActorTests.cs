@@ -149,14 +149,13 @@ public sealed class RequestRouterActorTests : TestKit
     }
 
     [Fact]
-    public void Stopped_router_should_release_its_admitted_requests()
+    public void Stopped_router_should_fail_and_release_its_admitted_requests()
     {
         Tell(new Get(_node.KeyOf(Self)));
         _own.ExpectMsg<CoordinatorWork>();
         Assert.Equal(1, _node.Parts.Traffic.Admission.Count);
-        Watch(_router);
         Sys.Stop(_router);
-        ExpectTerminated(_router);
+        ExpectMsg<RequestTimeout>();
         Assert.Equal(0, _node.Parts.Traffic.Admission.Count);
     }
 
