@@ -1,9 +1,9 @@
 # The node and the CLI in one image. Docker needs BuildKit, its default builder since version 23.
 #   docker build -f docker/Dockerfile -t akkakv .
 # To build for another CPU, add --platform linux/amd64 or linux/arm64. That needs no emulator, because the last stage runs no command.
-# Override the base images with --build-arg. The runtime image needs the ASP.NET Core 10 runtime, and a shell and grep for the users job.
-ARG SDK_IMAGE=mcr.microsoft.com/dotnet/sdk:10.0
-ARG RUNTIME_IMAGE=mcr.microsoft.com/dotnet/aspnet:10.0
+# Override the base images with --build-arg. The runtime image needs the ASP.NET Core 11 runtime, and a shell and grep for the users job.
+ARG SDK_IMAGE=mcr.microsoft.com/dotnet/sdk:11.0
+ARG RUNTIME_IMAGE=mcr.microsoft.com/dotnet/aspnet:11.0
 
 FROM --platform=$BUILDPLATFORM ${SDK_IMAGE} AS build
 ARG TARGETARCH

@@ -81,6 +81,6 @@ public sealed class ConsolePrefixDeletionTests(ConsoleInBrowser browser)
     private static async Task<List<string?>> ListAsync(TestCluster cluster, string prefix) =>
     [
         .. (await cluster.Http.GetAsync($"/kv?order=key&prefix={prefix}")).Text.Split('\n', StringSplitOptions.RemoveEmptyEntries)
-            .Select(line => System.Text.Json.JsonDocument.Parse(line).RootElement.GetProperty("key").GetString()),
+            .Select(line => System.Text.Json.JsonElement.Parse(line).GetProperty("key").GetString()),
     ];
 }

@@ -105,7 +105,7 @@ public sealed class ConsoleTests(ConsoleInBrowser browser)
         await ConsolePage.SeesAsync(page.Tab.Locator("#said"), "Siblings merged");
         var merged = await Http.GetAsync("/kv/cart");
         Assert.Equal(HttpStatusCode.OK, merged.Status);
-        var value = System.Text.Json.JsonDocument.Parse(merged.Json.GetProperty("value").GetString()!).RootElement;
+        var value = System.Text.Json.JsonElement.Parse(merged.Json.GetProperty("value").GetString()!);
         Assert.Equal([1, 2, 3], value.GetProperty("items").EnumerateArray().Select(item => item.GetInt32()).Order());
         Assert.NotEqual(default, value.GetProperty("coupon").ValueKind);
     }

@@ -80,7 +80,7 @@ internal static class ExportCommand
             }
 
             foreach (var warning in Warnings(exporter, collections, tail, written))
-                await terminal.Error.WriteLineAsync(CliApplication.FaultPrefix + warning);
+                await terminal.Error.WriteLineAsync(CliApplication.FaultPrefix + warning, CancellationToken.None);
             await target.CompleteAsync();
             if (!ExportTarget.IsStandardOutput(path))
                 Report(written.Rows, path!, client.IsJson(parsed), terminal);

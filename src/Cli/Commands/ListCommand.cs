@@ -92,7 +92,7 @@ internal static class ListCommand
             }
 
             if (listed == 0 && !client.IsJson(parsed))
-                await terminal.Error.WriteLineAsync(Nothing(keys.Query));
+                await terminal.Error.WriteLineAsync(Nothing(keys.Query), CancellationToken.None);
             return (int)ExitCode.Success;
         });
         return command;

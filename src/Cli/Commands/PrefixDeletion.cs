@@ -97,12 +97,13 @@ internal sealed class PrefixDeletion(KvClient client, Terminal terminal, string 
     private async Task ConfirmAsync(CancellationToken cancellationToken)
     {
         foreach (var key in _firstKeys)
-            await terminal.Error.WriteLineAsync("  " + KvJson.Display(key));
+            await terminal.Error.WriteLineAsync("  " + KvJson.Display(key), cancellationToken);
         if (_listed > ShownKeys)
-            await terminal.Error.WriteLineAsync($"  ... and {_listed - ShownKeys:N0} more");
-        await terminal.Error.WriteAsync(prefix.Length == 0
+            await terminal.Error.WriteLineAsync($"  ... and {_listed - ShownKeys:N0} more", cancellationToken);
+        var question = prefix.Length == 0
             ? $"Delete every key in the cluster ({Keys(_listed)})? This cannot be undone. Type '{AnswerForAll}' to confirm: "
-            : $"Delete {Keys(_listed)} with the prefix {KvJson.Display(Encoding.UTF8.GetBytes(prefix))}? This cannot be undone. [y/N] ");
+            : $"Delete {Keys(_listed)} with the prefix {KvJson.Display(Encoding.UTF8.GetBytes(prefix))}? This cannot be undone. [y/N] ";
+        await terminal.Error.WriteAsync(question, cancellationToken);
         using var reader = new StreamReader(terminal.Input, leaveOpen: true);
         // A read from a terminal cannot be canceled, so Ctrl-C abandons it.
         var answer = (await Task.Run(reader.ReadLine, cancellationToken).WaitAsync(cancellationToken))?.Trim().ToLowerInvariant();

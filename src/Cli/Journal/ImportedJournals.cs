@@ -22,7 +22,7 @@ internal static class ImportedJournals
         try
         {
             var results = await journals.RepairAsync(prefixes, new RepairScope(RepairMode.Added) { Loaded = keys }, cancellation);
-            foreach (var line in results.Lines()) await terminal.Error.WriteLineAsync(line);
+            foreach (var line in results.Lines()) await terminal.Error.WriteLineAsync(line, CancellationToken.None);
             foreach (var problem in results.Problems()) terminal.Warn(problem);
             return results.IsWhole;
         }

@@ -36,7 +36,8 @@ internal sealed class JournalConnection
         await foreach (var _ in Ticks.UntilAsync(repair, ProgressInterval, _terminal.Time, CancellationToken.None))
         {
             if (_isJson || _tools.Current is not { } report) continue;
-            await _terminal.Error.WriteLineAsync($"{report.Actors:N0} actors of the journal {JournalResults.NameOf(report)} checked");
+            await _terminal.Error.WriteLineAsync(
+                $"{report.Actors:N0} actors of the journal {JournalResults.NameOf(report)} checked", CancellationToken.None);
         }
 
         var areGapsHarmless = scope.Mode != RepairMode.Requested && scope.Backup is not { IsLocal: true };

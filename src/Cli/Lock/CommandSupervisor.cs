@@ -91,7 +91,8 @@ internal sealed class CommandSupervisor(Stream input, Stream output, StopSchedul
             // Repeated until the tree is empty, because a process may fork between the listing and the signal.
             if (isTerminating && Now >= schedule.KillAt) tree.SignalAll(Posix.SigKill);
             var delay = Math.Clamp((isTerminating ? schedule.KillAt : schedule.TerminateAt) - Now, 5, LingerMilliseconds);
-            await Task.WhenAny(tree.Empty, reading ?? tree.Empty, Task.Delay((int)delay));
+            Task progress = Task.WhenAny(tree.Empty, reading ?? tree.Empty);
+            await progress.WaitAsync(TimeSpan.FromMilliseconds(delay)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         return new(isAborted ? Aborted : Exited, await tree.Exited);

@@ -44,7 +44,7 @@ internal static class GuardedCommand
             // Read the clock first: a pause between the two reads then makes the expiry earlier, never later.
             var expiry = isKeptRunning ? long.MaxValue : SupervisorMessage.Now + (long)lease.Remaining.TotalMilliseconds;
             new SupervisorMessage(LeaseExpiry, expiry).WriteTo(output);
-            await Task.WhenAny(result, Task.Delay(interval));
+            await ((Task)result).WaitAsync(interval).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         await supervisor.WaitForExitAsync();

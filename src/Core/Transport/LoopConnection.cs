@@ -22,7 +22,7 @@ internal sealed class LoopConnection : LaneConnection, ISocketHandler
     /// <summary>Runs on the loop that accepted the connection, until <see cref="Listen"/> is called on another one.</summary>
     private readonly SocketPump _pump;
     private readonly LaneReceiver _received = new();
-    private readonly TlsSession? _tls;
+    private readonly LoopTlsSession? _tls;
     private ArrayBufferWriter<byte> _waiting = new(FirstBufferBytes);
 
     /// <summary>The encrypted output; null for plaintext.</summary>
@@ -37,7 +37,7 @@ internal sealed class LoopConnection : LaneConnection, ISocketHandler
     private Action<string>? _onEnded;
     private volatile bool _isClosed;
 
-    private LoopConnection(Socket socket, TlsSession? tls, EventLoop loop)
+    private LoopConnection(Socket socket, LoopTlsSession? tls, EventLoop loop)
     {
         (_pump, _tls, RemoteAddress) = (new SocketPump(socket, loop, this), tls, (socket.RemoteEndPoint as IPEndPoint)?.Address);
         RemotePort = (socket.RemoteEndPoint as IPEndPoint)?.Port ?? 0;
@@ -64,7 +64,7 @@ internal sealed class LoopConnection : LaneConnection, ISocketHandler
                 return new LoopConnection(socket, null, loop);
             }
 
-            var session = new TlsSession { Records = { Network = new NetworkStream(socket) } };
+            var session = new LoopTlsSession { Records = { Network = new NetworkStream(socket) } };
             session.Stream.AuthenticateAsClient(tls);
             session.Stream.Write(Greeting(hello).Span);
             session.Records.Network = null;
@@ -80,7 +80,7 @@ internal sealed class LoopConnection : LaneConnection, ISocketHandler
 
         (LaneConnection, LaneHello) Accept()
         {
-            var session = new TlsSession { Records = { Network = new NetworkStream(socket) } };
+            var session = new LoopTlsSession { Records = { Network = new NetworkStream(socket) } };
             session.Stream.AuthenticateAsServer(tls);
             var connection = new LoopConnection(socket, session, loop) { _needsPreface = false };
             connection._waiting.Write(Preface);

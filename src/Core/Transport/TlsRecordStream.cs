@@ -3,7 +3,7 @@ using System.Threading.Tasks.Sources;
 
 namespace AkkaKv.Protocol;
 
-/// <summary>The stream beneath the <c>SslStream</c> of a <see cref="TlsSession"/>. It holds no buffer while it is idle.</summary>
+/// <summary>The stream beneath the <c>SslStream</c> of a <see cref="LoopTlsSession"/>. It holds no buffer while it is idle.</summary>
 /// <remarks><c>SslStream</c> cannot handle "would block", so a read stays pending until <see cref="Advance"/> completes it.</remarks>
 internal sealed class TlsRecordStream : Stream, IValueTaskSource<int>
 {

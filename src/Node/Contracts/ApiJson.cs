@@ -32,7 +32,7 @@ internal static class ApiJson
         DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
     });
 
-    public static JsonTypeInfo<T> TypeInfo<T>() => (JsonTypeInfo<T>)Context.Options.GetTypeInfo(typeof(T));
+    public static JsonTypeInfo<T> TypeInfo<T>() => Context.Options.GetTypeInfo<T>();
 
     public static byte[] Serialize<T>(T contract) => JsonSerializer.SerializeToUtf8Bytes(contract, TypeInfo<T>());
 

@@ -235,7 +235,10 @@ public sealed class AkkaKvNode : IAsyncDisposable
     {
         _node.Lifecycle.BeginDrain();
         if (_stopping.Task.IsCompleted && _node.Context.Ring is not null && Settings.DrainTime > TimeSpan.Zero)
-            await Task.WhenAny(Task.Delay(Settings.DrainTime, _node.Context.Time), _systems.WhenEnded).ConfigureAwait(false);
+        {
+            await _systems.WhenEnded.WaitAsync(Settings.DrainTime, _node.Context.Time)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
     }
 
     private void StopMemoryGuard()

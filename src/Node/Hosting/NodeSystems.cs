@@ -90,7 +90,7 @@ internal sealed class NodeSystems : IAsyncDisposable
                 _log.LogWarning(
                     "Failed to start the actor system (attempt {Attempt} of {Attempts}): {Message}",
                     attempt, StartAttempts, e.GetBaseException().Message);
-                await Task.WhenAny(Task.Delay(StartPause), _stopping.Task).ConfigureAwait(false);
+                await _stopping.Task.WaitAsync(StartPause).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (Exception e)
             {

@@ -39,7 +39,8 @@ internal sealed class CatchUp(FeedCluster cluster, Report report, FeedOptions op
         written.Stop();
         var readCpu = cluster.Nodes.CpuSeconds;
         var (events, elapsed) = await ConsumeAsync(stop);
-        await Console.Error.WriteLineAsync($"Wrote in {written.Elapsed.TotalSeconds:F2} s, and caught up in {elapsed.TotalSeconds:F2} s");
+        await Console.Error.WriteLineAsync(
+            $"Wrote in {written.Elapsed.TotalSeconds:F2} s, and caught up in {elapsed.TotalSeconds:F2} s", stop);
         if (events < options.Keys) report.AddFailure(Table, FeedSuite.Feed, name, $"only {events} of {options.Keys} changes arrived");
         return
         [

@@ -50,7 +50,7 @@ internal sealed class FeedPuts(FeedCluster cluster, Report report, FeedOptions o
         var result = await LoadAsync(name, system, target, length, stop);
         var after = await cluster.MetricsAsync();
         var steady = result.Steady;
-        await Console.Error.WriteLineAsync($"{name}, {system}: {Report.Text(steady.DonePerSecond)} per second");
+        await Console.Error.WriteLineAsync($"{name}, {system}: {Report.Text(steady.DonePerSecond)} per second", stop);
         Figure[] figures =
         [
             new(name, steady.DonePerSecond, "ops/s", MoreIsBetter: true),

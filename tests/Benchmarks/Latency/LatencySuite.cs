@@ -55,7 +55,7 @@ internal sealed class LatencySuite
                 for (var turn = 0; turn < _systems.Count; turn++)
                 {
                     var (system, program) = _systems[(turn + round) % _systems.Count];
-                    await Console.Error.WriteLineAsync($"Round {round + 1}: {system}, {keys} keys");
+                    await Console.Error.WriteLineAsync($"Round {round + 1}: {system}, {keys} keys", stop);
                     await MeasureAsync(keys, system, program, isPlotted: round == 0, stop);
                     Directory.Delete(_folder, recursive: true);
                 }

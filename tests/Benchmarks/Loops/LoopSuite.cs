@@ -39,7 +39,7 @@ internal static class LoopSuite
             {
                 foreach (var (name, program) in systems)
                 {
-                    await Console.Error.WriteLineAsync($"{name}, {TableOf(loops)}");
+                    await Console.Error.WriteLineAsync($"{name}, {TableOf(loops)}", stop);
                     var launch = new NodeLaunch(program, $"loops = {loops}", options.FirstPort) { Processors = CpusPerLoop * loops };
                     await using var nodes = await RespSuite.StartNodesAsync(launch, Path.Combine(folder, $"{name} {loops}"), stop);
                     await MeasureAsync(nodes, options, new Column(report, TableOf(loops), name), stop);
@@ -105,7 +105,7 @@ internal static class LoopSuite
         {
             var length = new LoadLength(TimeSpan.Zero, TimeSpan.FromSeconds(seconds), int.MaxValue);
             var result = await load.RunClosedAsync(workload, InFlight, length, stop);
-            if (result.Failures is { } failures) await Console.Error.WriteLineAsync($"  {workload.Name}: {failures}");
+            if (result.Failures is { } failures) await Console.Error.WriteLineAsync($"  {workload.Name}: {failures}", stop);
             return result.Steady.DonePerSecond;
         }
     }

@@ -62,7 +62,7 @@ internal static class MergeableSuite
             // The sides take turns at going first.
             var (system, target) = comparison.Sides[(run + (run / 2)) % 2];
             var result = await RunLoadAsync(report, comparison, system, target, nodes, length, stop);
-            await Console.Error.WriteLineAsync($"{comparison.Name}, {system}: {Report.Text(result.Steady.DonePerSecond)} per second");
+            await Console.Error.WriteLineAsync($"{comparison.Name}, {system}: {Report.Text(result.Steady.DonePerSecond)} per second", stop);
             foreach (var figure in result.FiguresOf(comparison.Workload, null)) report.Add(Table, system, figure);
         }
 

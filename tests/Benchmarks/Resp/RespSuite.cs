@@ -111,7 +111,7 @@ internal static class RespSuite
             foreach (var (target, workload) in runs.Skip(round % runs.Count).Concat(runs.Take(round % runs.Count)))
             {
                 var rate = await MeasureAsync(report, target, workload, options.Seconds, stop);
-                await Console.Error.WriteLineAsync($"Round {round + 1}: {target.System}, {workload.Name}: {Report.Text(rate)} ops/s");
+                await Console.Error.WriteLineAsync($"Round {round + 1}: {target.System}, {workload.Name}: {Report.Text(rate)} ops/s", stop);
             }
         }
     }

@@ -70,7 +70,7 @@ internal static class TransactionSuite
                 var (name, bank, servers) = systems[(run + (run / systems.Count)) % systems.Count];
                 bank.IsContended = workload == _contended;
                 var result = await new Load(bank, servers).RunClosedAsync(workload, Bank.Lanes, Length(1, options.Seconds), stop);
-                await Console.Error.WriteLineAsync($"{name}, {workload.Name}: {Report.Text(result.Steady.DonePerSecond)} per second");
+                await Console.Error.WriteLineAsync($"{name}, {workload.Name}: {Report.Text(result.Steady.DonePerSecond)} per second", stop);
                 foreach (var figure in result.FiguresOf(workload, null)) report.Add(Table, name, figure);
                 if (result.Failures is { } failures) report.AddFailure(Table, name, workload.Name, failures);
             }

@@ -125,7 +125,7 @@ public sealed class StoreCommandTests : IDisposable
         var json = await CliRun.Of("inspect", file, "--rows", "--json");
         var text = await CliRun.Of("inspect", file, "--rows");
 
-        var lines = json.Text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => JsonDocument.Parse(line).RootElement).ToList();
+        var lines = json.Text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => JsonElement.Parse(line)).ToList();
         Assert.Equal(kinds, string.Join(' ', lines.Select(line => line.GetProperty("kind").GetString())));
         Assert.Equal(lines.Count, text.Text.Count(c => c == '\n'));
         if (kinds.Contains("delete"))

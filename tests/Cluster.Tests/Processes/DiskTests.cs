@@ -31,7 +31,7 @@ public class DiskTests
         using var http = new HttpClient();
         for (var key = 0; key < Keys; key++)
         {
-            var found = JsonDocument.Parse(await http.GetStringAsync(cluster.HttpOf(2, $"/kv/key-{key}?r=1"))).RootElement;
+            var found = JsonElement.Parse(await http.GetStringAsync(cluster.HttpOf(2, $"/kv/key-{key}?r=1")));
             Assert.Equal("here", found.GetProperty("value").GetString());
         }
     }
@@ -105,14 +105,14 @@ public class DiskTests
     private static async Task<int> MovesAsync(ProcessCluster cluster, int node)
     {
         using var http = new HttpClient();
-        var moves = JsonDocument.Parse(await http.GetStringAsync(cluster.HttpOf(node, "/cluster/moves"))).RootElement;
+        var moves = JsonElement.Parse(await http.GetStringAsync(cluster.HttpOf(node, "/cluster/moves")));
         return moves.GetProperty("pending").GetInt32() + moves.GetProperty("moved").GetInt32();
     }
 
     private static async Task<JsonElement> DisksAsync(ProcessCluster cluster, int node)
     {
         using var http = new HttpClient();
-        return JsonDocument.Parse(await http.GetStringAsync(cluster.HttpOf(node, "/cluster/disks"))).RootElement;
+        return JsonElement.Parse(await http.GetStringAsync(cluster.HttpOf(node, "/cluster/disks")));
     }
 
     private static void Copy(string source, string target)

@@ -32,7 +32,7 @@ public sealed class HintTests(ITestOutputHelper output)
         for (var key = 0; key < Keys; key++)
         {
             var answer = await http.GetStringAsync(cluster.HttpOf(2, $"/kv/key-{key}?r=1&strict=true"));
-            Assert.Equal($"value {key}", JsonDocument.Parse(answer).RootElement.GetProperty("value").GetString());
+            Assert.Equal($"value {key}", JsonElement.Parse(answer).GetProperty("value").GetString());
         }
     }
 
@@ -85,7 +85,7 @@ public sealed class HintTests(ITestOutputHelper output)
 
     private static async Task<int> HintsAsync(ProcessCluster cluster, HttpClient http, int node)
     {
-        var shown = JsonDocument.Parse(await http.GetStringAsync(cluster.HttpOf(node, "/cluster/hints"))).RootElement;
+        var shown = JsonElement.Parse(await http.GetStringAsync(cluster.HttpOf(node, "/cluster/hints")));
         return shown.GetProperty("targets").EnumerateArray().Sum(target => target.GetProperty("hints").GetInt32() + target.GetProperty("ranges").GetInt32());
     }
 }

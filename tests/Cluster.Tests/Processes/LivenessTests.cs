@@ -35,7 +35,7 @@ public sealed class LivenessTests
         for (var node = 0; node < 3; node++) await StatesAsync(cluster, http, node, ["up", "up", "up"]);
         Assert.Equal(HttpStatusCode.NoContent, await PutAsync(cluster, http, 2, "all", "&w=all"));
         for (var key = 0; key < 50; key++)
-            Assert.Equal("x", JsonDocument.Parse(await http.GetStringAsync(new Uri(cluster.AddressOf(2), $"kv/held-{key}"))).RootElement.GetProperty("value").GetString());
+            Assert.Equal("x", JsonElement.Parse(await http.GetStringAsync(new Uri(cluster.AddressOf(2), $"kv/held-{key}"))).GetProperty("value").GetString());
     }
 
     [Fact]
@@ -62,7 +62,7 @@ public sealed class LivenessTests
         for (var node = 0; node < 3; node++) await StatesAsync(cluster, http, node, ["up", "up", "up"]);
         Assert.Equal(HttpStatusCode.NoContent, await PutAsync(cluster, http, 2, "after", "&w=all"));
         foreach (var key in new[] { "before", "meanwhile", "after" })
-            Assert.Equal("x", JsonDocument.Parse(await http.GetStringAsync(new Uri(cluster.AddressOf(2), $"kv/{key}"))).RootElement.GetProperty("value").GetString());
+            Assert.Equal("x", JsonElement.Parse(await http.GetStringAsync(new Uri(cluster.AddressOf(2), $"kv/{key}"))).GetProperty("value").GetString());
     }
 
     private static async Task<HttpStatusCode> PutAsync(ProcessCluster cluster, HttpClient http, int node, string key, string parameters)

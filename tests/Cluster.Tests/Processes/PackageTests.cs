@@ -111,7 +111,7 @@ public sealed class PackageTests(BuiltRelease release) : IClassFixture<BuiltRele
         Assert.Matches(@"^0\.\d+\.\d+\+[0-9a-f]{40}\s*$", await Command.RunAsync(folder.Path, folder["tool/akkakv"], "--version"));
 
         // Servers: the engine alone, a node in a host, the clients with and without Akka.
-        Assert.StartsWith("red blue", await RunAsync(folder, "server", "net10.0", ["AkkaKv.Node", "AkkaKv.Hosting", "AkkaKv.Storage"], """"
+        Assert.StartsWith("red blue", await RunAsync(folder, "server", "net11.0", ["AkkaKv.Node", "AkkaKv.Hosting", "AkkaKv.Storage"], """"
             using System.Text;
             using AkkaKv;
             using AkkaKv.Node;
@@ -144,7 +144,7 @@ public sealed class PackageTests(BuiltRelease release) : IClassFixture<BuiltRele
             """", LoopbackPorts.Reserve().ToString(CultureInfo.InvariantCulture)), StringComparison.Ordinal);
 
         // An application without Akka, and its tests.
-        Assert.Equal("2 siblings", await RunAsync(folder, "application", "net10.0", ["AkkaKv.Testing"], """
+        Assert.Equal("2 siblings", await RunAsync(folder, "application", "net11.0", ["AkkaKv.Testing"], """
             using AkkaKv;
             using AkkaKv.Testing;
             using Microsoft.Extensions.DependencyInjection;
@@ -157,7 +157,7 @@ public sealed class PackageTests(BuiltRelease release) : IClassFixture<BuiltRele
         Assert.Empty(Directory.EnumerateFiles(folder["application"], "Akka.dll", SearchOption.AllDirectories));
 
         // The resource model of an Aspire app host.
-        Assert.Equal("{kv.bindings.n1.url}", await RunAsync(folder, "apphost", "net10.0", ["AkkaKv.Aspire.Hosting"], """
+        Assert.Equal("{kv.bindings.n1.url}", await RunAsync(folder, "apphost", "net11.0", ["AkkaKv.Aspire.Hosting"], """
             using Aspire.Hosting;
 
             Console.Write(DistributedApplication.CreateBuilder().AddAkkaKv("kv", nodes: 1).Resource.ConnectionStringExpression.ValueExpression);

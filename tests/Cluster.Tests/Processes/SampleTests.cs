@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net.Http.Json;
 using System.Reflection;
 using AkkaKv.Testing;
 using Microsoft.Data.Sqlite;
@@ -178,7 +177,7 @@ public sealed class SampleTests(SampleTests.Nodes nodes) : IClassFixture<SampleT
 
     private static string ProgramOf(string sample)
     {
-        var program = Path.Combine(Command.Repository, "samples", sample, "bin", Configuration(), "net10.0", $"{sample}.dll");
+        var program = Path.Combine(Command.Repository, "samples", sample, "bin", Configuration(), "net11.0", $"{sample}.dll");
         Assert.True(File.Exists(program), $"The sample {sample} is not built. Run 'dotnet build AkkaKv.sln' first.");
         return program;
     }

@@ -56,12 +56,15 @@ internal static class ReleasedBuild
             var archive = Path.Combine(work, "source.tar");
             await Command.RunAsync(Command.Repository, "git", "-c", "core.autocrlf=false", "archive", "--output", archive, commit);
             await TarFile.ExtractToDirectoryAsync(archive, source, overwriteFiles: false);
+            // The releases target .NET 10. The current SDK builds them, and they run on a later runtime if theirs is not installed.
+            File.Copy(Path.Combine(Command.Repository, "global.json"), Path.Combine(source, "global.json"), overwrite: true);
             string[] projects = commit == First ? ["Cli"] : ["Testing", "DistributedLock", "Cli"];
             foreach (var project in projects)
             {
                 await Command.RunAsync(
                     source, "dotnet", "build", Path.Combine("src", project), "-c", "Release", "-f", "net10.0", "-o", output, "-nologo", "-v", "quiet",
-                    "-p:RunAnalyzers=false", "-p:TreatWarningsAsErrors=false", "-p:CopyLocalLockFileAssemblies=true", "-nodeReuse:false");
+                    "-p:RunAnalyzers=false", "-p:TreatWarningsAsErrors=false", "-p:CopyLocalLockFileAssemblies=true", "-nodeReuse:false",
+                    "-p:LangVersion=14", "-p:RollForward=Major");
             }
 
             Directory.Move(output, built);

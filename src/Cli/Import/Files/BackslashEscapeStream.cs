@@ -35,11 +35,11 @@ internal sealed class BackslashEscapeStream(Stream inner) : ForwardOnlyStream
 
     private int Mask(Span<byte> bytes)
     {
-        foreach (ref var next in bytes)
+        for (var i = 0; i < bytes.Length; i++)
         {
-            if (_isEscaped && next == '"')
-                next = MaskedQuote;
-            _isEscaped = !_isEscaped && next == '\\';
+            if (_isEscaped && bytes[i] == '"')
+                bytes[i] = MaskedQuote;
+            _isEscaped = !_isEscaped && bytes[i] == '\\';
         }
 
         return bytes.Length;

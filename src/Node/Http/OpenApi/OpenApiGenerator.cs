@@ -139,12 +139,14 @@ internal static class OpenApiGenerator
         Schema = SchemaOf(parameter.Type),
     };
 
-    private static Dictionary<string, OpenApiMediaType> Describe(OpenApiDocument document, ApiContent[] contents) =>
-        contents.GroupBy(content => content.MediaType, content => content.Contract).ToDictionary(group => group.Key, group =>
-        {
-            List<IOpenApiSchema> schemas = [.. group.OfType<Type>().Select(type => new OpenApiSchemaReference(type.Name, document))];
-            return new OpenApiMediaType { Schema = schemas.Count > 1 ? new OpenApiSchema { OneOf = schemas } : schemas.FirstOrDefault() };
-        });
+    private static Dictionary<string, IOpenApiMediaType> Describe(OpenApiDocument document, ApiContent[] contents) =>
+        contents.GroupBy(content => content.MediaType, content => content.Contract)
+            .ToDictionary(group => group.Key, IOpenApiMediaType (group) =>
+            {
+                List<IOpenApiSchema> schemas = [.. group.OfType<Type>().Select(type => new OpenApiSchemaReference(type.Name, document))];
+                var schema = schemas.Count > 1 ? new OpenApiSchema { OneOf = schemas } : schemas.FirstOrDefault();
+                return new OpenApiMediaType { Schema = schema };
+            });
 
     private static OpenApiSchema SchemaOf(ApiType type) =>
         new() { Type = (JsonSchemaType)type, Items = type == ApiType.Array ? SchemaOf(ApiType.String) : null };

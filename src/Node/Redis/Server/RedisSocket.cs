@@ -49,7 +49,7 @@ internal sealed class RedisSocket : ISocketHandler
     private readonly OutputBuffer _ahead;
     private readonly ServerCertificate? _certificate;
     private readonly ClientAuthorities? _clients;
-    private readonly TlsSession? _tls;
+    private readonly LoopTlsSession? _tls;
     private Task? _handshake;
 
     /// <summary>True while a step of the handshake runs. The thread pool then owns the TLS session.</summary>
@@ -77,7 +77,7 @@ internal sealed class RedisSocket : ISocketHandler
         (_pump, _certificate, _clients, _handler) = (new SocketPump(socket, loop, this), certificate, clients, handler);
         _wire = _output = new OutputBuffer(budget);
         _ahead = new OutputBuffer(inputBudget);
-        if (certificate is not null) (_tls, _wire, IsHandshaking) = (new TlsSession(), new OutputBuffer(budget), true);
+        if (certificate is not null) (_tls, _wire, IsHandshaking) = (new LoopTlsSession(), new OutputBuffer(budget), true);
     }
 
     /// <summary>The client's certificate; null if it has none, and until the handshake has succeeded.</summary>
@@ -201,7 +201,7 @@ internal sealed class RedisSocket : ISocketHandler
             Send();
             if (_isEnding && UnsentBytes == 0 && !IsClosed) ShutDown();
         }
-        catch (Exception e) when (TlsSession.IsFailure(e))
+        catch (Exception e) when (LoopTlsSession.IsFailure(e))
         {
             Close();
         }
@@ -271,7 +271,7 @@ internal sealed class RedisSocket : ISocketHandler
             {
                 count = _tls.DecryptShared(buffer);
             }
-            catch (Exception e) when (TlsSession.IsFailure(e))
+            catch (Exception e) when (LoopTlsSession.IsFailure(e))
             {
                 Close();
             }
@@ -287,7 +287,7 @@ internal sealed class RedisSocket : ISocketHandler
     /// <summary>
     /// Runs one step on the thread pool, because a signature takes as long as hundreds of commands. A client that stalls holds no thread.
     /// </summary>
-    private async Task ContinueHandshakeAsync(TlsSession tls, int receivedBytes)
+    private async Task ContinueHandshakeAsync(LoopTlsSession tls, int receivedBytes)
     {
         var output = new ArrayBufferWriter<byte>();
         (_isTlsBusy, tls.Records.Output) = (true, output);
@@ -312,7 +312,7 @@ internal sealed class RedisSocket : ISocketHandler
         else if (_handshake.Exception is not null || !tls.Records.HasPendingRead) End();
     }
 
-    private async Task AuthenticateAsync(TlsSession tls)
+    private async Task AuthenticateAsync(LoopTlsSession tls)
     {
         var options = new SslServerAuthenticationOptions { ServerCertificateContext = _certificate!.Context, AllowRenegotiation = false };
         _clients?.Request(options, client => ClientCertificate = client);

@@ -130,7 +130,7 @@ internal sealed class ReplicaReads(IStorePort port, IStorageEngine engine, RowCa
 
     private bool IsCommitting(RowId row) => Committing?.Contains(row) == true;
 
-    private void LookUp(object caller, Span<(ulong Number, ReplicaRead Read, RowId Row)> reads, TokenMap<PurgeState> purgeStates)
+    private void LookUp(object caller, ReadOnlySpan<(ulong Number, ReplicaRead Read, RowId Row)> reads, TokenMap<PurgeState> purgeStates)
     {
         for (var i = 0; i < reads.Length; i++) _keys[i] = reads[i].Row.ToRowKey();
         var isTogether = reads.Length > 1 && TryLookUpTogether(reads.Length);

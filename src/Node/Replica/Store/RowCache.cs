@@ -218,7 +218,7 @@ internal sealed class RowCache
         return entry;
     }
 
-    private static int OldestIn(Span<ulong> bucket)
+    private static int OldestIn(ReadOnlySpan<ulong> bucket)
     {
         var oldest = 0;
         for (var slot = 1; slot < bucket.Length; slot++)

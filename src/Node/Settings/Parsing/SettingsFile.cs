@@ -57,7 +57,7 @@ internal static class SettingsFile
         {
             if (Rune.DecodeFromUtf8(bytes, out var rune, out var length) == System.Buffers.OperationStatus.Done)
             {
-                text.Append(rune.ToString());
+                text.Append(rune);
             }
             else
             {

@@ -38,7 +38,7 @@ internal sealed class FaultSuite
             for (var turn = 0; turn < _systems.Count; turn++)
             {
                 var system = _systems[(turn + round) % _systems.Count];
-                await Console.Error.WriteLineAsync($"{table}, round {round + 1} of {_options.Rounds}: {system.Name}");
+                await Console.Error.WriteLineAsync($"{table}, round {round + 1} of {_options.Rounds}: {system.Name}", stop);
                 await RunSystemAsync(system, table, rows, stop);
             }
         }

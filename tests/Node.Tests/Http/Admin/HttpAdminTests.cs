@@ -152,7 +152,7 @@ public sealed class HttpAdminTests(SharedCluster shared)
         var seen = new List<string>();
         for (var line = 0; line < 3; line++)
         {
-            var happened = JsonDocument.Parse((await Eventually.CompletesAsync(lines.ReadLineAsync(), "a line of events"))!).RootElement;
+            var happened = JsonElement.Parse((await Eventually.CompletesAsync(lines.ReadLineAsync(), "a line of events"))!);
             seen.Add(happened.GetProperty("event").GetString()!);
         }
 

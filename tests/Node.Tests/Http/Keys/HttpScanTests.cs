@@ -124,5 +124,5 @@ public sealed class HttpScanTests : IAsyncLifetime
     }
 
     private static List<JsonElement> Lines(KvResponse page) =>
-        [.. page.Text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => JsonDocument.Parse(line).RootElement)];
+        [.. page.Text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => JsonElement.Parse(line))];
 }

@@ -69,7 +69,7 @@ public sealed class HttpStrongTests
         await cluster.Http.PutAsync("/kv/lock/b", "later");
         await cluster.Http.DeleteAsync("/kv/lock/a");
         var listed = await cluster.Http.GetAsync("/kv?prefix=lock/");
-        var row = JsonDocument.Parse(Assert.Single(listed.Text.Split('\n', StringSplitOptions.RemoveEmptyEntries))).RootElement;
+        var row = JsonElement.Parse(Assert.Single(listed.Text.Split('\n', StringSplitOptions.RemoveEmptyEntries)));
         Assert.Equal("later", row.GetProperty("value").GetString());
         var explained = await cluster.Http.GetAsync("/cluster/explain?key=lock/b");
         Assert.Equal(("strong", 2), (explained.Json.GetProperty("conflicts").GetString(), explained.Json.GetProperty("agreedRevision").GetInt32()));

@@ -219,7 +219,7 @@ public sealed class IndexQueryTests(IndexQueryTests.IndexedNode node) : IClassFi
             var page = await Http.GetAsync($"/kv?index=http&{query}&cursor={cursor}");
             Assert.True(page.Status == HttpStatusCode.OK, page.Text);
             keys.AddRange(page.Text.Split('\n', StringSplitOptions.RemoveEmptyEntries)
-                .Select(line => JsonDocument.Parse(line).RootElement.GetProperty("key").GetString()!["http/".Length..]));
+                .Select(line => JsonElement.Parse(line).GetProperty("key").GetString()!["http/".Length..]));
             cursor = page.Header("X-AkkaKv-Cursor");
         }
         while (cursor is not null);

@@ -96,7 +96,7 @@ public sealed class ListingEndpointTests(SharedCluster shared)
             var page = await Http.GetAsync($"/kv?{query}&cursor={cursor}");
             Assert.True(page.Status == HttpStatusCode.OK, page.Text);
             keys.AddRange(page.Text.Split('\n', StringSplitOptions.RemoveEmptyEntries)
-                .Select(line => JsonDocument.Parse(line).RootElement.GetProperty(field).GetString()!));
+                .Select(line => JsonElement.Parse(line).GetProperty(field).GetString()!));
             cursor = page.Header("X-AkkaKv-Cursor");
         }
         while (cursor is not null);

@@ -170,7 +170,7 @@ public sealed class RepairClusterTests
     private static async Task<JsonElement> JobAsync(TestNode node, int partition)
     {
         var answer = await node.Http.GetAsync($"/cluster/repair?partition={partition}");
-        return answer.Json.TryGetProperty("jobs", out var jobs) ? jobs[0] : JsonDocument.Parse("""{"state":"none"}""").RootElement;
+        return answer.Json.TryGetProperty("jobs", out var jobs) ? jobs[0] : JsonElement.Parse("""{"state":"none"}""");
     }
 
     private static string? StateOf(JsonElement job) => job.GetProperty("state").GetString();

@@ -57,7 +57,7 @@ internal static class VectorTally
         }
     }
 
-    private static void DropDisagreements(VectorPart part, Register?[] registers, Span<Ballot> ballots)
+    private static void DropDisagreements(VectorPart part, Register?[] registers, ReadOnlySpan<Ballot> ballots)
     {
         var first = part.FirstLook!.Entries.AsSpan();
         var last = (part.SecondLook ?? part.FirstLook).Entries.AsSpan();

@@ -6,11 +6,11 @@ namespace AkkaKv.Protocol;
 
 /// <summary>A TLS session that encrypts and decrypts in memory, so that an event loop can do all the I/O. Not thread-safe.</summary>
 [SuppressMessage("Reliability", "CA2012:Use ValueTasks correctly", Justification = "Each result is consumed once, after it completes.")]
-internal sealed class TlsSession : IDisposable
+internal sealed class LoopTlsSession : IDisposable
 {
     private ValueTask<int>? _read;
 
-    public TlsSession() => Stream = new SslStream(Records, leaveInnerStreamOpen: false);
+    public LoopTlsSession() => Stream = new SslStream(Records, leaveInnerStreamOpen: false);
 
     /// <summary>The plaintext side, on which the owner runs the handshake.</summary>
     public SslStream Stream { get; }
