@@ -125,8 +125,10 @@ public partial class TidyTests
     [Fact]
     public void Package_version_should_be_exact_and_central()
     {
-        var versions = XDocument.Load(Path.Combine(Repository.Root, "Directory.Packages.props")).Descendants("PackageVersion")
-            .Select(package => package.Attribute("Version")!.Value);
+        var central = XDocument.Load(Path.Combine(Repository.Root, "Directory.Packages.props"));
+        var versions = central.Descendants("PackageVersion").Select(package => package.Attribute("Version")!.Value)
+            .Where(version => version != "$(DotNetPackagesVersion)")
+            .Concat(central.Descendants("DotNetPackagesVersion").Select(version => version.Value));
         Assert.All(versions, version => Assert.Matches(@"^\d+(\.\d+)+(-[\w.]+)?$", version));
         var own = Repository.Files(".", ".csproj").Where(path => XDocument.Load(path).Descendants("PackageReference")
             .Any(reference => reference.Attribute("Version") is not null));

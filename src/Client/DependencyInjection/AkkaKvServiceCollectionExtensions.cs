@@ -125,12 +125,14 @@ public static class AkkaKvServiceCollectionExtensions
 
     private sealed class ProcessorService(IServiceProvider provider, Func<CancellationToken, Task> run) : BackgroundService
     {
-        /// <summary>A host that stops because of a failed service would otherwise exit with 0, and not be restarted.</summary>
+#if !NET11_0_OR_GREATER
+        /// <summary>Before .NET 11, a host that stops because of a failed service exits with 0, and is not restarted.</summary>
         public override async Task StopAsync(CancellationToken cancellationToken)
         {
             await base.StopAsync(cancellationToken).ConfigureAwait(false);
             if (ExecuteTask is { IsFaulted: true } failed) await failed.ConfigureAwait(false);
         }
+#endif
 
         protected override async Task ExecuteAsync(CancellationToken stoppingToken)
         {

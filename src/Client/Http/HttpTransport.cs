@@ -284,7 +284,7 @@ internal sealed class HttpTransport : IDisposable
         OperationCanceledException => $"{address} did not respond in time",
         InvalidDataException => $"invalid response from {address}: {e.Message.TrimEnd('.')}",
         { InnerException: AuthenticationException tls } =>
-            $"no connection to {address}: {tls.Message.TrimEnd('.')} (for a cluster with its own CA, set CaFile)",
+            $"no connection to {address}: {tls.GetBaseException().Message.TrimEnd('.')} (for a cluster with its own CA, set CaFile)",
         _ => $"no connection to {address}: {(e.InnerException ?? e).Message.TrimEnd('.')}",
     };
 

@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Authentication;
 
 namespace AkkaKv.Protocol;
 
@@ -64,7 +65,7 @@ internal abstract class LaneConnection : IDisposable
         }
         catch (Exception e) when (IsConnectionError(e))
         {
-            throw new IOException($"no connection to {host}:{port}: {e.Message}", e);
+            throw new IOException($"no connection to {host}:{port}: {CauseOf(e)}", e);
         }
     }
 
@@ -91,7 +92,7 @@ internal abstract class LaneConnection : IDisposable
         catch (Exception e) when (IsConnectionError(e))
         {
             socket?.Dispose();
-            throw new IOException($"no connection to {host}:{port}: {e.Message}", e);
+            throw new IOException($"no connection to {host}:{port}: {CauseOf(e)}", e);
         }
     }
 
@@ -114,7 +115,7 @@ internal abstract class LaneConnection : IDisposable
         catch (Exception e) when (IsConnectionError(e))
         {
             socket.Dispose();
-            throw new IOException(e.Message, e);
+            throw new IOException(CauseOf(e), e);
         }
         catch
         {
@@ -152,7 +153,7 @@ internal abstract class LaneConnection : IDisposable
     /// <summary>True for exceptions that a broken connection causes, false for programming errors.</summary>
     protected static bool IsConnectionError(Exception e) =>
         e is IOException or SocketException or ObjectDisposedException or InvalidDataException or OperationCanceledException
-            or System.Security.Authentication.AuthenticationException or InvalidOperationException;
+            or AuthenticationException or InvalidOperationException;
 
     /// <summary>The first bytes that the connecting end sends.</summary>
     protected static ReadOnlyMemory<byte> Greeting(LaneHello hello)
@@ -173,4 +174,7 @@ internal abstract class LaneConnection : IDisposable
         ProtocolCodec.EncodeInto(span.Slice(HeaderBytes, length), message);
         waiting.Advance(HeaderBytes + length);
     }
+
+    /// <summary>The message of a failed handshake often only refers to its inner exception.</summary>
+    private static string CauseOf(Exception e) => (e is AuthenticationException ? e.GetBaseException() : e).Message;
 }

@@ -96,7 +96,7 @@ public sealed class S3TargetTests
 
         await target.DeleteAsync("a", CancellationToken.None);
 
-        Assert.Equal(expected, url?.AbsoluteUri);
+        Assert.Equal(expected, url?.GetLeftPart(UriPartial.Path));
     }
 
     [Theory]
@@ -158,7 +158,7 @@ public sealed class S3TargetTests
     {
         var contents = "<Contents><Key>prod/data/a</Key><StorageClass>DEEP_ARCHIVE</StorageClass></Contents>"
             + "<Contents><Key>prod/data/b</Key><StorageClass>GLACIER_IR</StorageClass></Contents>";
-        using var target = Open(request => request.RequestUri!.Query.Length > 0
+        using var target = Open(request => request.RequestUri!.Query.Contains("list-type", StringComparison.Ordinal)
             ? Reply(HttpStatusCode.OK, $"<ListBucketResult><Name>bucket</Name>{contents}</ListBucketResult>")
             : Reply(HttpStatusCode.Forbidden, "<Error><Code>InvalidObjectState</Code><Message>Archived.</Message></Error>"));
 

@@ -162,7 +162,7 @@ public sealed class TrustAnchorsTests
         var failure = await Xunit.Record.ExceptionAsync(() => client.AuthenticateAsClientAsync(options));
         near.Close();
         await accepting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-        return failure is null ? null : Assert.IsType<AuthenticationException>(failure).Message;
+        return failure is null ? null : Assert.IsType<AuthenticationException>(failure).GetBaseException().Message;
     }
 
     private static X509Certificate2 Issue(
