@@ -162,11 +162,18 @@ public sealed class PackageTests(BuiltRelease release) : IClassFixture<BuiltRele
 
             Console.Write(DistributedApplication.CreateBuilder().AddAkkaKv("kv", nodes: 1).Resource.ConnectionStringExpression.ValueExpression);
             """));
+    }
 
-        // A .NET 8 application in C# 12, on the .NET 8 runtime.
+    /// <summary>The application has the language version and the runtime of its framework.</summary>
+    [Theory]
+    [InlineData(8)]
+    [InlineData(10)]
+    public async Task Client_packages_should_run_on_an_earlier_runtime(int version)
+    {
+        using var folder = new TemporaryFolder();
         await using var cluster = await ProcessCluster.StartAsync("""akkakv.cluster.consistency.strong = ["lock/"]""");
         string[] clientPackages = ["AkkaKv.Hosting", "AkkaKv.DistributedLock", "AkkaKv.Testing"];
-        Assert.Equal(".NET 8: (1, a) john locked", await RunAsync(folder, "previous", "net8.0", clientPackages, """
+        Assert.Equal($".NET {version}: (1, a) john locked", await RunAsync(folder, "previous", $"net{version}.0", clientPackages, """
             using AkkaKv;
             using AkkaKv.DistributedLock;
             using AkkaKv.Protocol;
@@ -201,7 +208,7 @@ public sealed class PackageTests(BuiltRelease release) : IClassFixture<BuiltRele
               <PropertyGroup>
                 <OutputType>Exe</OutputType>
                 <TargetFramework>{framework}</TargetFramework>
-                <SelfContained Condition="'{framework}' == 'net8.0'">true</SelfContained>
+                <SelfContained Condition="'{framework}' != 'net11.0'">true</SelfContained>
                 <ImplicitUsings>enable</ImplicitUsings>
                 <RestoreAdditionalProjectSources>{release.Packages}</RestoreAdditionalProjectSources>
                 <RestorePackagesPath>{folder["cache"]}</RestorePackagesPath>

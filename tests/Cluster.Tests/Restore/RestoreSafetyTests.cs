@@ -60,8 +60,10 @@ public sealed class RestoreSafetyTests(BackupClusters clusters) : IClassFixture<
         Assert.Equal(before, await _user.Cluster.RowsAsync());
         _user.IsEarlierRelease = false;
         var skipped = await RestoreAsync("--skip-existing");
-        Assert.Equal((before.Count, 1), (skipped.Json.GetProperty("existing").GetInt32(), skipped.Json.GetProperty("conflicts").GetInt32()));
         Assert.Equal(new Dictionary<string, string>(_backedUp) { [key] = "new" }, await _user.Cluster.RowsAsync());
+        Assert.Equal(1, skipped.Json.GetProperty("conflicts").GetInt32());
+        // A retried chunk finds the keys that its first attempt has stored.
+        Assert.InRange(skipped.Json.GetProperty("existing").GetInt32(), before.Count, before.Count + _user.RetriedKeys);
     }
 
     [Fact]

@@ -18,6 +18,8 @@ public sealed class BackupClusters : IAsyncLifetime
 /// <summary>Runs the backup commands on one directory, with injected faults. A restore sends three keys per chunk.</summary>
 internal sealed class BackupOperator(BackupClusters clusters, BackupBug bug = BackupBug.None) : IDisposable
 {
+    private const int ChunkEntries = 3;
+
     private readonly TemporaryFolder _folder = new();
     private readonly TemporaryFolder _keys = new();
     private readonly Dictionary<string, byte[]> _originals = [];
@@ -30,6 +32,9 @@ internal sealed class BackupOperator(BackupClusters clusters, BackupBug bug = Ba
 
     /// <summary>The digit of which the encryption key consists; null for no key.</summary>
     public char? Key { get; set; }
+
+    /// <summary>At most this many keys were sent again in the last restore, for example because an automatic purge interfered.</summary>
+    public int RetriedKeys { get; private set; }
 
     /// <summary>The names of the target's files, in order.</summary>
     public List<string> Files =>
@@ -70,9 +75,11 @@ internal sealed class BackupOperator(BackupClusters clusters, BackupBug bug = Ba
     {
         await using var proxy = new RestoreProxy(Cluster.Address, requests) { Bug = bug, IsEarlierRelease = IsEarlierRelease };
         if (bug == BackupBug.IgnoresTime && options is ["--at", _, .. var others]) options = others;
-        return await RunAsync(
+        var run = await RunAsync(
             target => new FaultyTarget(target, io) { ListsOnlyLast = bug == BackupBug.TakesLatest },
             ["restore", _folder.Path, "--server", await proxy.StartAsync(), .. options]);
+        RetriedKeys = proxy.Retried * ChunkEntries;
+        return run;
     }
 
     /// <summary>Runs <c>list</c> or <c>verify</c>, and returns the backups, oldest first.</summary>
@@ -104,7 +111,10 @@ internal sealed class BackupOperator(BackupClusters clusters, BackupBug bug = Ba
         using var error = new StringWriter();
         using var stop = new StopSignals();
         var terminal = new Terminal { Input = Stream.Null, Output = output, Error = error, Stop = stop };
-        var environment = new BackupEnvironment(location => wrap(BackupEnvironment.Of(terminal).OpenTarget(location))) { ChunkEntries = 3 };
+        var environment = new BackupEnvironment(location => wrap(BackupEnvironment.Of(terminal).OpenTarget(location)))
+        {
+            ChunkEntries = ChunkEntries,
+        };
         string[] args = ["backup", .. words, "--json", .. Key is { } digit ? ["--key-file", _keys.Write("key", new string(digit, 64))] : Array.Empty<string>()];
         var parsed = CommandLineReader.Read(new RootCommand { BackupCommand.Create(terminal, environment) }, args);
         ExitCode exitCode;

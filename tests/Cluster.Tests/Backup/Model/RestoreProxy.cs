@@ -27,6 +27,9 @@ internal sealed class RestoreProxy(string node, Fault fault) : IAsyncDisposable
     /// <summary>True to resume an unfinished restore and to omit the newer fields, as nodes did before they could compare keys.</summary>
     public bool IsEarlierRelease { get; init; }
 
+    /// <summary>The number of requests that the node has asked to retry.</summary>
+    public int Retried { get; private set; }
+
     /// <summary>Returns the proxy's URL.</summary>
     public async Task<string> StartAsync()
     {
@@ -59,7 +62,7 @@ internal sealed class RestoreProxy(string node, Fault fault) : IAsyncDisposable
             var (runs, fails) = _isClosed ? (false, true) : isCounted ? fault.Next() : (true, false);
             var (status, response) = runs ? await RespondAsync(http.Request, step, body.ToArray()) : default;
             if (fails) (status, response) = (HttpStatusCode.Conflict, """{"error":"Injected","message":"Injected failure."}"""u8.ToArray());
-            if (status == HttpStatusCode.ServiceUnavailable) _retries++;
+            if (status == HttpStatusCode.ServiceUnavailable) (_retries, Retried) = (_retries + 1, Retried + 1);
             http.Response.StatusCode = (int)status;
             await http.Response.Body.WriteAsync(response);
         }
