@@ -40,6 +40,8 @@ internal static partial class PostgresText
         "float4" => float.Parse(text, Invariant),
         "float8" => double.Parse(text, Invariant),
         "money" when Dollars().IsMatch(text) => decimal.Parse(text.Replace("$", "", StringComparison.Ordinal), Invariant),
+        // TimeOnly would turn the end of the day into its start.
+        "time" when text == "24:00:00" => text,
         "time" when TimeOnly.TryParseExact(text, "HH:mm:ss.FFFFFF", Invariant, DateTimeStyles.None, out var time) => time,
         "timestamp" when DateTime.TryParseExact(text, Timestamp, Invariant, DateTimeStyles.None, out var local) => local,
         "timestamptz" when DateTimeOffset.TryParseExact(text, ZonedTimestamps, Invariant, DateTimeStyles.None, out var zoned) =>
