@@ -12,7 +12,7 @@ async function main() {
 
   await keyv.setMany(entries);
   assert.deepEqual(await keyv.getMany(keys), entries.map(entry => entry.value));
-  assert.equal(await keyv.deleteMany(keys), true);
+  assert.deepEqual(await keyv.deleteMany(keys), keys.map(() => true));
   assert.deepEqual(await keyv.getMany(keys), keys.map(() => undefined));
   assert.deepEqual(errors, []);
   await keyv.disconnect();

@@ -77,6 +77,7 @@ public sealed class LuaSandboxTests
     [InlineData("local f while true do local g = f f = function() return g end end")]
     [InlineData("local t = {} for i = 2, 23 do t[2^i + 1] = 1 end")]
     [InlineData("local t = {} for i = 2, 23 do rawset(t, 2^i + 1, 1) end")]
+    [InlineData("local t = {} for i = 23, 4, -1 do t[2^i + 1] = 1 end for i = 3, 23 do t[2^i] = 1 end")]
     [InlineData("local t = {} while true do t[#t + 1] = coroutine.create(function() end) end")]
     [InlineData("local t = {} for i = 1, 60 do t = {t, t} end return t")]
     [InlineData("local t = {} t[1], t[2] = t, t return t")]

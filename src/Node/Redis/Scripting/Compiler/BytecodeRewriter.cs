@@ -4,7 +4,7 @@ using Lua.Runtime;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Replaces the instructions that LuaCSharp 0.5.6 executes without a memory bound, or with other results than Lua 5.1. Most become calls of
+/// Replaces the instructions that LuaCSharp 0.5.8 executes without a memory bound, or with other results than Lua 5.1. Most become calls of
 /// <see cref="LuaOperators"/>. Each case in <see cref="Expand"/> states its reason and has a test in <c>LuaLanguageTests</c>.
 /// </summary>
 /// <remarks>
@@ -98,12 +98,6 @@ internal sealed class BytecodeRewriter
             case OpCode.GetTabUp when _source.UpValues[b].Name != "_ENV":
                 Emit(OpCode.GetUpVal, Scratch, b);
                 Emit(OpCode.GetTable, a, Scratch, c);
-                break;
-
-            // The VM loses the method if an __index function makes the stack grow.
-            case OpCode.Self:
-                Emit(OpCode.Move, a + 1, b);
-                Emit(OpCode.GetTable, a, b, c);
                 break;
 
             // The VM does not lower the top of the stack, so dead registers would follow the values of "...". A call lowers it.

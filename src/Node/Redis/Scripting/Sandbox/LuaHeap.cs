@@ -5,12 +5,12 @@ using Lua.Runtime;
 
 namespace AkkaKv.Node;
 
-/// <summary>Measures the values that a script without coroutines can reach, with the object sizes of LuaCSharp 0.5.6.</summary>
+/// <summary>Measures the values that a script without coroutines can reach, with the object sizes of LuaCSharp 0.5.8.</summary>
 /// <remarks>A table keeps its capacity and the keys of removed entries. Only reflection reveals those.</remarks>
 internal sealed class LuaHeap
 {
     private const int StringBytes = 28;
-    private const int TableBytes = 120;
+    private const int TableBytes = 128;
     private const int HashPartBytes = 48;
     private const int HashEntryBytes = 52;
     private const int FunctionBytes = 256;

@@ -9,21 +9,12 @@ internal static class LuaMessages
     private const string Operand = @"a (?:light )?(?<type>\w+) value(?: \((?<variable>\w+ '[^']*')\)|(?<variable>))";
 
     private static readonly Regex _invalidOperation = new($"^attempt to (?<verb>[a-z ]+?) {Operand}(?: with {Operand})?$");
-    private static readonly Regex _unquotedToken = new(@"^(\S|<name>)(?= expected)|(?<=to close )\S(?= at)");
-
-    /// <summary>LuaCSharp prints these tokens as the characters from U+0100, in this order.</summary>
-    private static readonly string[] _tokens =
-    [
-        "and", "break", "do", "else", "elseif", "end", "false", "for", "function", "goto", "if", "in", "local", "nil", "not", "or",
-        "repeat", "return", "then", "true", "until", "while", "..", "...", "==", ">=", "<=", "~=", "::", "<eof>", "<number>", "<name>",
-    ];
+    private static readonly Regex _unquotedToken = new(@"^<\w+>(?= expected)");
 
     public static string OfSyntaxError(LuaCompileException error)
     {
         if (error.MainMessage.Contains("Go levels", StringComparison.Ordinal)) return "chunk has too many syntax levels";
-        var message = error.MainMessage == "syntax error"
-            ? "'=' expected"
-            : _unquotedToken.Replace(error.MainMessage, token => $"'{_tokens.ElementAtOrDefault(token.Value[0] - 0x100) ?? token.Value}'");
+        var message = error.MainMessage == "syntax error" ? "'=' expected" : _unquotedToken.Replace(error.MainMessage, "'$0'");
         return error.NearToken switch
         {
             null or "" => message,

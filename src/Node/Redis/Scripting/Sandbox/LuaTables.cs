@@ -1,3 +1,4 @@
+using System.Numerics;
 using System.Runtime.CompilerServices;
 using Lua;
 
@@ -6,6 +7,8 @@ namespace AkkaKv.Node;
 /// <summary>Raw access to tables. A read-only table is an empty proxy whose metatable refers to its contents.</summary>
 internal static class LuaTables
 {
+    private const int FirstArrayLength = 8;
+
     public const string ReadOnlyMessage = "Attempt to modify a readonly table";
 
     private static readonly LuaFunction _rejectAssignment = LuaCall.Define("assignment", call => throw call.Error(ReadOnlyMessage));
@@ -43,7 +46,7 @@ internal static class LuaTables
         table[key] = value;
     }
 
-    /// <summary>Checks the key, and reserves memory if the table's array may double.</summary>
+    /// <summary>Checks the key, and reserves memory if the table's array may grow.</summary>
     public static void CheckAssignment(LuaCall call, LuaTable table, LuaValue key)
     {
         if (key.Type == LuaValueType.Nil) throw call.Error("table index is nil");
@@ -51,7 +54,12 @@ internal static class LuaTables
         if (LuaValues.AsNumber(key) is not { } index) return;
         if (double.IsNaN(index)) throw call.Error("table index is NaN");
         var capacity = table.GetArraySpan().Length;
-        if (index > capacity && index <= 2L * capacity) call.Budget.Reserve(2L * capacity * Unsafe.SizeOf<LuaValue>());
+        if (!double.IsInteger(index) || index < Math.Max(capacity, 1) || index > Math.Max(2L * capacity, FirstArrayLength)) return;
+
+        // From its last slot on, the array also takes over the consecutive keys of the hash part.
+        var length = (long)index;
+        for (; table.TryGetValue(length + 1, out _); length++) call.Budget.Step();
+        if (length > capacity) call.Budget.Reserve((long)BitOperations.RoundUpToPowerOf2((ulong)length) * Unsafe.SizeOf<LuaValue>());
     }
 
     /// <summary>The result of <c>#</c>: an index that has a value and is followed by nil, found by binary search.</summary>
