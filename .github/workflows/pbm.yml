@@ -18,7 +18,7 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
-      - run: dotnet tool install --global pbm
+      - run: dotnet tool install --global pbm --allow-roll-forward
       - run: dotnet build src/Cli -p:WithPetabridgeCmd=true --output artifacts/pbm
       - name: Run pbm against three nodes
         shell: bash

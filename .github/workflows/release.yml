@@ -18,6 +18,9 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - name: Check that the tag names the version
         if: github.ref_type == 'tag'
         run: |
