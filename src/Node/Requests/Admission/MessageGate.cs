@@ -75,9 +75,11 @@ internal sealed class MessageGate(RequestMonitor monitor)
     /// <summary>Admits, sends and finishes a request that is not ordered with others.</summary>
     /// <param name="ticket">From <see cref="Arrive"/>, for a request that the sender has the right to make.</param>
     /// <param name="send">Sends the request with its remaining time. It is called on the caller's event loop, if there is one.</param>
-    public async Task<ClientReply> SendAsync(RequestTicket ticket, Func<IProtocolMessage, TimeSpan, Task<ClientReply>> send)
+    /// <param name="backlog">Shared by the requests of a connection that has many in flight; null to wait alone.</param>
+    public async Task<ClientReply> SendAsync(
+        RequestTicket ticket, Func<IProtocolMessage, TimeSpan, Task<ClientReply>> send, AsyncBacklog? backlog = null)
     {
-        if (monitor.Admit(ref ticket, QueuePosition.First) == Verdict.Wait) ticket = await WaitAsync(ticket).ConfigureAwait(false);
+        if (monitor.Admit(ref ticket, QueuePosition.First) == Verdict.Wait) ticket = await WaitAsync(ticket, backlog).ConfigureAwait(false);
         var timeout = RemainingOf(ticket);
         var request = ticket.HasWaited ? Within(ticket.Request!, timeout) : ticket.Request!;
         ClientReply reply;
@@ -95,38 +97,15 @@ internal sealed class MessageGate(RequestMonitor monitor)
         return reply;
     }
 
-    /// <summary>Holds a request in a backlog of its own, and rejects it if it has had no turn after half of its timeout.</summary>
-    private async Task<RequestTicket> WaitAsync(RequestTicket ticket)
+    /// <summary>Holds a request, and rejects it if it has had no turn after half of its timeout.</summary>
+    private Task<RequestTicket> WaitAsync(RequestTicket ticket, AsyncBacklog? shared)
     {
         var limit = ticket.Timeout / 2;
-        if (ticket.Share.WaitingCost >= WaitingCostLimit || limit <= TimeSpan.Zero || limit > RequestLimits.MaximumTimeout)
-        {
-            ticket.StartedAt = monitor.Time.GetTimestamp();
-            monitor.Reject(ref ticket, Overloaded.Of(OverloadReason.FairShare));
-            return ticket;
-        }
-
-        var loop = EventLoop.Current;
-        var gate = new Lock();
-        var decided = new TaskCompletionSource();
-        var backlog = new RequestBacklog(monitor, Post, result => ticket = result);
-        lock (gate) backlog.Hold(ticket);
-        using var expiry = monitor.Time.CreateTimer(_ => Run(backlog.RejectAll), null, limit, Timeout.InfiniteTimeSpan);
-        await decided.Task.ConfigureAwait(false);
-        return ticket;
-
-        void Post(Action turn)
-        {
-            if (loop is null) ThreadPool.UnsafeQueueUserWorkItem(Run, turn, preferLocal: false);
-            else loop.Post(_ => Run(turn), turn);
-        }
-
-        // The turn and the timer can race. The first one decides, and the second finds the backlog empty.
-        void Run(Action decide)
-        {
-            lock (gate) decide();
-            decided.TrySetResult();
-        }
+        if (ticket.Share.WaitingCost < WaitingCostLimit && limit > TimeSpan.Zero && limit <= RequestLimits.MaximumTimeout)
+            return shared?.TryHold(ticket) ?? new AsyncBacklog(monitor).TryHold(ticket)!;
+        ticket.StartedAt = monitor.Time.GetTimestamp();
+        monitor.Reject(ref ticket, Overloaded.Of(OverloadReason.FairShare));
+        return Task.FromResult(ticket);
     }
 
     private void SampleKeys(IProtocolMessage request)

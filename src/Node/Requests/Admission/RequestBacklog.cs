@@ -34,6 +34,16 @@ internal sealed class RequestBacklog
 
     public long Bytes => _held.Bytes;
 
+    /// <summary>True if <see cref="Hold"/> would reject a request.</summary>
+    public bool IsFull => Bytes >= LimitBytes;
+
+    /// <summary>The deadline of the request at the front. The backlog must not be empty.</summary>
+    public long FirstDeadline => DeadlineOf(_held.First);
+
+    /// <summary>The timestamp at which a request has waited for half of its timeout.</summary>
+    public long DeadlineOf(in RequestTicket ticket) =>
+        long.CreateSaturating(ticket.ArrivedAt + (ticket.Timeout.TotalSeconds / 2 * _monitor.Time.TimestampFrequency));
+
     /// <summary>Calls <see cref="RequestMonitor.Admit"/> for a new request. If it must wait, pass it to <see cref="Hold"/>.</summary>
     public Verdict Admit(ref RequestTicket ticket)
     {
@@ -48,27 +58,20 @@ internal sealed class RequestBacklog
     public void Hold(in RequestTicket ticket, int unreadRequests = 0)
     {
         Invariant.Assert(ticket.Verdict == Verdict.Wait);
-        if (Bytes >= LimitBytes)
+        if (IsFull)
         {
             Reject(ticket, _monitor.Time.GetTimestamp());
             return;
         }
 
-        var deadline = long.CreateSaturating(ticket.ArrivedAt + (ticket.Timeout.TotalSeconds / 2 * _monitor.Time.TimestampFrequency));
         // Large requests are bounded by admission control on a lane, and by the frame size of Akka.Remote.
-        _held.Add(ticket, deadline, RequestOverheadBytes + Math.Min(ticket.Size.Bytes, Admission.LargeBytes));
+        _held.Add(ticket, DeadlineOf(ticket), RequestOverheadBytes + Math.Min(ticket.Size.Bytes, Admission.LargeBytes));
         _unreadRequests = unreadRequests;
         if (!_isQueued) QueueForTurn();
     }
 
     /// <summary>Rejects the requests at the front that have waited for half of their timeout.</summary>
     public void RejectExpired() => _held.Advance(_monitor.Time.GetTimestamp(), limit: 0);
-
-    /// <summary>Rejects the waiting requests without waiting for their turn.</summary>
-    public void RejectAll()
-    {
-        while (_held.Count > 0) Reject(_held.Take(), _monitor.Time.GetTimestamp());
-    }
 
     /// <summary>Drops the waiting requests when their connection has closed.</summary>
     public void Abandon()

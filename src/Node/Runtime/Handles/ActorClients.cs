@@ -54,6 +54,8 @@ internal sealed class ActorClients(IActorRef router, AkkaKvOptions options, Requ
     private sealed class RouterClient(
         IActorRef router, AkkaKvOptions options, MessageGate gate, ClientConnection connection, CancellationToken stopped) : IAkkaKvClient
     {
+        private readonly AsyncBacklog _backlog = new(gate.Monitor);
+
         public AkkaKvOptions Options => options;
 
         public ClientConnection Connection => connection;
@@ -62,7 +64,7 @@ internal sealed class ActorClients(IActorRef router, AkkaKvOptions options, Requ
         {
             var traced = ClientTelemetry.CurrentTrace is { } parent ? TraceParent.Attach(request, parent) : request;
             var ticket = gate.Arrive(connection.SourceOf(Caller.Anonymous, null), traced, request.Timeout ?? options.Timeout);
-            return gate.SendAsync(ticket, AskAsync);
+            return gate.SendAsync(ticket, AskAsync, _backlog);
         }
 
         public ValueTask DisposeAsync() => ValueTask.CompletedTask;

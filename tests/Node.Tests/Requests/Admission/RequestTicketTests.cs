@@ -123,6 +123,55 @@ public sealed class RequestTicketTests : ILaneRequestPort, IDisposable
     }
 
     [Fact]
+    public async Task Requests_in_one_backlog_should_queue_for_one_turn_and_all_start()
+    {
+        FillForAnotherTenant();
+        var backlog = new AsyncBacklog(_monitor);
+        var replies = Enumerable.Range(0, 20).Select(_ => SendAsync(backlog, Timeout)).ToList();
+        Assert.Equal(1, _source.Tenant.Share.WaitingCost);
+
+        _admission.Leave(Limit);
+        _time.Advance(TimeSpan.FromMilliseconds(10));
+
+        Assert.All(await Eventually.CompletesAsync(Task.WhenAll(replies), "the replies"), reply => Assert.Same(Done, reply));
+        Assert.Equal((0, 0), Held);
+    }
+
+    [Fact]
+    public async Task Requests_in_one_backlog_should_each_be_rejected_after_half_of_their_own_timeout()
+    {
+        FillForAnotherTenant();
+        var backlog = new AsyncBacklog(_monitor);
+        var middle = SendAsync(backlog, 2 * Timeout);
+        var last = SendAsync(backlog, 3 * Timeout);
+        var first = SendAsync(backlog, Timeout);
+
+        foreach (var next in (Task<ClientReply>[])[first, middle, last])
+        {
+            Assert.False(next.IsCompleted);
+            _time.Advance(Timeout / 2);
+            Assert.Equal(OverloadReason.FairShare, Assert.IsType<Overloaded>(await Eventually.CompletesAsync(next, "the reply")).Reason);
+        }
+
+        Assert.Equal((Limit, 0), Held);
+    }
+
+    [Fact]
+    public async Task Requests_should_wait_beside_a_backlog_that_is_full()
+    {
+        FillForAnotherTenant();
+        var backlog = new AsyncBacklog(_monitor);
+        var large = new Put("key", new string('v', 10_000));
+        var replies = Enumerable.Range(0, 1_000).Select(_ => SendAsync(backlog, Timeout, large)).ToList();
+        Assert.Null(backlog.TryHold(_gate.Arrive(_source, Write, Timeout)));
+        Assert.DoesNotContain(replies, reply => reply.IsCompleted);
+
+        _time.Advance(Timeout / 2);
+
+        Assert.All(await Eventually.CompletesAsync(Task.WhenAll(replies), "the replies"), reply => Assert.IsType<Overloaded>(reply));
+    }
+
+    [Fact]
     public async Task Single_request_should_release_its_ticket_if_sending_throws()
     {
         await Assert.ThrowsAsync<OperationCanceledException>(
@@ -147,6 +196,9 @@ public sealed class RequestTicketTests : ILaneRequestPort, IDisposable
 
     private void Send(ulong number, ClientRequest request, int bytes = 0) =>
         _lane.Admit(new LaneRequest(number, request, Remaining: null), _source, bytes);
+
+    private Task<ClientReply> SendAsync(AsyncBacklog backlog, TimeSpan timeout, Put? request = null) =>
+        _gate.SendAsync(_gate.Arrive(_source, request ?? Write, timeout), (_, _) => Task.FromResult<ClientReply>(Done), backlog);
 
     private void FillForAnotherTenant()
     {
