@@ -42,7 +42,7 @@ internal sealed class RequestBacklog
 
     /// <summary>The timestamp at which a request has waited for half of its timeout.</summary>
     public long DeadlineOf(in RequestTicket ticket) =>
-        long.CreateSaturating(ticket.ArrivedAt + (ticket.Timeout.TotalSeconds / 2 * _monitor.Time.TimestampFrequency));
+        long.CreateSaturating(ticket.ArrivedAt + (Int128)(ticket.Timeout.TotalSeconds / 2 * _monitor.Time.TimestampFrequency));
 
     /// <summary>Calls <see cref="RequestMonitor.Admit"/> for a new request. If it must wait, pass it to <see cref="Hold"/>.</summary>
     public Verdict Admit(ref RequestTicket ticket)
