@@ -66,7 +66,7 @@ internal sealed class BootstrapActor : ReceiveActor, IWithTimers
         }
         catch (Exception e)
         {
-            return e.Message;
+            return e.GetBaseException().Message;
         }
     }
 
