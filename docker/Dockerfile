@@ -39,8 +39,9 @@ USER 1654:1654
 VOLUME /data
 # Other nodes and Akka clients; HTTP; Prometheus. The Redis listener is off unless AKKAKV__REDIS__PORT is set.
 EXPOSE 4053 4063 8080 9464
-# Checks readiness, not just liveness: a node that has no ring or is stopping accepts no requests.
-HEALTHCHECK --interval=10s --timeout=3s --start-period=60s --retries=3 \
+# Checks readiness, not just liveness: a node that has no ring or is stopping accepts no requests. The check starts a process, which
+# can take seconds in a busy container.
+HEALTHCHECK --interval=10s --timeout=10s --start-period=60s --retries=3 \
     CMD ["dotnet", "/app/akkakv.dll", "ready"]
 # SIGTERM drains and stops the node. It does not remove the node from the ring, so no data moves.
 STOPSIGNAL SIGTERM
