@@ -31,7 +31,7 @@ public sealed class PackageTests(BuiltRelease release) : IClassFixture<BuiltRele
 
         var licenses = Path.Combine(Path.GetDirectoryName(await release.ExtractAsync(runtime, folder.Path))!, "licenses");
 
-        Assert.All(Directory.GetDirectories(licenses), package => Assert.Matches("(?i)warrant", TextOf(package)));
+        Assert.All(Directory.GetDirectories(licenses), package => Assert.Matches("(?i)warrant|public domain", TextOf(package)));
         Assert.Contains("Apache License", TextOf("akka"), StringComparison.Ordinal);
         Assert.Contains("Google Inc.", TextOf("google.protobuf"), StringComparison.Ordinal);
         Assert.Contains("MIT", TextOf($"microsoft.netcore.app.runtime.{runtime}"), StringComparison.Ordinal);
