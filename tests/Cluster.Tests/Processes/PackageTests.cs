@@ -30,8 +30,10 @@ public sealed class PackageTests(BuiltRelease release) : IClassFixture<BuiltRele
         using var folder = new TemporaryFolder();
 
         var licenses = Path.Combine(Path.GetDirectoryName(await release.ExtractAsync(runtime, folder.Path))!, "licenses");
+        var packages = new DirectoryInfo(licenses).GetDirectories().Select(directory => directory.Name);
 
-        Assert.All(Directory.GetDirectories(licenses), package => Assert.Matches("(?i)warrant|public domain", TextOf(package)));
+        Assert.All(packages.Except(["sqlite"]), package => Assert.Matches("(?i)warrant", TextOf(package)));
+        Assert.Contains("Public Domain", TextOf("sqlite"), StringComparison.Ordinal);
         Assert.Contains("Apache License", TextOf("akka"), StringComparison.Ordinal);
         Assert.Contains("Google Inc.", TextOf("google.protobuf"), StringComparison.Ordinal);
         Assert.Contains("MIT", TextOf($"microsoft.netcore.app.runtime.{runtime}"), StringComparison.Ordinal);
