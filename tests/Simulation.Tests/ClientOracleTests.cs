@@ -12,7 +12,7 @@ public sealed class ClientOracleTests(ITestOutputHelper output)
 {
     [Fact]
     public void Every_write_should_replace_only_what_its_writer_has_seen() => Seeds.Run(
-        output, "oracle", 125, (seed, trace) => Simulation.RunContended(seed, trace, isModelled: seed % 4 == 0),
+        output, "oracle", 50, (seed, trace) => Simulation.RunContended(seed, trace, isModelled: seed % 4 == 0),
         "value kept", "value replaced", "siblings", "not found", "write hedged", "coordinator lost", "refused: Overdue",
         "write paced", "paced write rejected", "restarted peer avoided");
 

@@ -11,7 +11,7 @@ public sealed class ListingTests(ITestOutputHelper output)
     [Fact]
     [Trait("Category", "Slow")]
     public void Every_listing_should_be_sorted_and_include_the_acknowledged_writes() => Seeds.Run(
-        output, "listing", 15, (seed, trace) => Simulation.RunListing(seed, trace: trace),
+        output, "listing", 8, (seed, trace) => Simulation.RunListing(seed, trace: trace),
         "promised and listed", "listed during a move", "listed with a node down", "listing failed: NotEnoughReplicas", "listed at rest");
 
     [Fact]

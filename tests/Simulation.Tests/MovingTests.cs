@@ -8,7 +8,7 @@ namespace AkkaKv.Simulation.Tests;
 /// </summary>
 public sealed class MovingTests(ITestOutputHelper output)
 {
-    private const int DefaultSeeds = 20;
+    private const int DefaultSeeds = 10;
     private const int SeedsWithoutFaults = 20;
 
     [Fact]

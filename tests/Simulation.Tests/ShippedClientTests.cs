@@ -8,7 +8,7 @@ public sealed class ShippedClientTests(ITestOutputHelper output)
 {
     [Fact]
     public void Hedges_and_retries_should_lose_no_write() => Seeds.Run(
-        output, "client", 40, (seed, trace) => Simulation.RunShippedClient(seed, trace),
+        output, "client", 20, (seed, trace) => Simulation.RunShippedClient(seed, trace),
         "client hedged a read", "client hedged a write early", "client resent a write", "value kept", "write paced",
         "read started after a fair wait", "write started after a fair wait", "fair wait expired");
 

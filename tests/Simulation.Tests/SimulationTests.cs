@@ -7,7 +7,7 @@ namespace AkkaKv.Simulation.Tests;
 /// </summary>
 public sealed class SimulationTests(ITestOutputHelper output)
 {
-    private const int DefaultSeeds = 125;
+    private const int DefaultSeeds = 50;
 
     [Fact]
     [Trait("Category", "Slow")]

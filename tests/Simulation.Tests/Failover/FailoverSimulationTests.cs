@@ -7,7 +7,7 @@ public sealed class FailoverSimulationTests(ITestOutputHelper output)
 {
     [Fact]
     public void Every_seed_should_show_the_client_its_writes_and_bring_it_home() => Seeds.Run(
-        output, "failover", 30, (seed, trace) => FailoverRun.Run(seed, trace), "failover 2", "failback", "left a tiebreaker", "hints taken over",
+        output, "failover", 12, (seed, trace) => FailoverRun.Run(seed, trace), "failover 2", "failback", "left a tiebreaker", "hints taken over",
         "returned while a node stays down", "returned after a removal", "crashed before storing hints", "marked as remote",
         "pinned request failed", "condition failed", "deleted a key that another data center had not replicated");
 

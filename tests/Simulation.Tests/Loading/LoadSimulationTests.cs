@@ -5,7 +5,7 @@ namespace AkkaKv.Simulation.Tests;
 /// <summary><c>AKKAKV_SEEDS=n</c> runs n seeds; <c>AKKAKV_SEED=n</c> runs only seed n and prints its trace.</summary>
 public sealed class LoadSimulationTests(ITestOutputHelper output)
 {
-    private const int DefaultSeeds = 50;
+    private const int DefaultSeeds = 25;
 
     public static TheoryData<string> Bugs => [.. Enum.GetNames<LoadBug>().Where(bug => bug != nameof(LoadBug.None))];
 

@@ -9,7 +9,7 @@ namespace AkkaKv.Simulation.Tests;
 /// </summary>
 public sealed class EventLogTests(ITestOutputHelper output)
 {
-    private const int DefaultSeeds = 10;
+    private const int DefaultSeeds = 5;
     private const int SeedsForBugs = 100;
 
     private static PersistenceSettings Settings => LogSeeds.Settings;

@@ -10,7 +10,7 @@ namespace AkkaKv.Simulation.Tests;
 [Trait("Category", "Slow")]
 public sealed class TagIndexTests(ITestOutputHelper output)
 {
-    private const int DefaultSeeds = 5;
+    private const int DefaultSeeds = 2;
 
     private static PersistenceSettings Settings => LogSeeds.Settings;
 

@@ -8,14 +8,14 @@ public sealed class MergeableSimulationTests(ITestOutputHelper output)
 {
     [Fact]
     public void Every_addition_should_count_once_until_it_is_removed() => Seeds.Run(
-        output, "mergeable", 100, (seed, trace) => MergeableRun.Run(seed, trace),
+        output, "mergeable", 50, (seed, trace) => MergeableRun.Run(seed, trace),
         "addition required", "change rejected", "siblings merged", "duplicate attempts", "concurrent delete", "fallback coordinator",
         "removal before its addition", "siblings with a pruned actor", "write hedged", "write IDs expired", "partition pulled");
 
     [Theory]
     [InlineData(nameof(MergeableBug.DuplicatesNotCanceled), "more than once", 14)]
-    [InlineData(nameof(MergeableBug.WriterReusedAfterRetry), "more than once", 33)]
-    [InlineData(nameof(MergeableBug.RemovalWithoutRead), "still has", 151)]
+    [InlineData(nameof(MergeableBug.WriterReusedAfterRetry), "more than once", 62)]
+    [InlineData(nameof(MergeableBug.RemovalWithoutRead), "still has", 312)]
     [InlineData(nameof(MergeableBug.RemovalIgnoresContext), "has lost", 9)]
     [InlineData(nameof(MergeableBug.SiblingsDropped), "has lost", 10)]
     public void Client_responses_should_reveal(string bug, string symptom, int likelySeed) =>

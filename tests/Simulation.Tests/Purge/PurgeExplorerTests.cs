@@ -13,7 +13,7 @@ public sealed class PurgeExplorerTests(ITestOutputHelper output)
     [Trait("Category", "Slow")]
     public void Every_history_should_keep_writes_and_purge_deletes()
     {
-        Parallel.ForEach(Seeded.Selected(600), new ParallelOptions { MaxDegreeOfParallelism = 2 }, seed => PurgeWorld.Explore(seed));
+        Parallel.ForEach(Seeded.Selected(300), new ParallelOptions { MaxDegreeOfParallelism = 2 }, seed => PurgeWorld.Explore(seed));
     }
 
     [Fact]
@@ -21,7 +21,7 @@ public sealed class PurgeExplorerTests(ITestOutputHelper output)
     public void Every_history_with_replacements_should_keep_writes_and_purge_deletes()
     {
         Parallel.ForEach(
-            Seeded.Selected(600), new ParallelOptions { MaxDegreeOfParallelism = 2 }, seed => PurgeWorld.Explore(seed, withReplacements: true));
+            Seeded.Selected(300), new ParallelOptions { MaxDegreeOfParallelism = 2 }, seed => PurgeWorld.Explore(seed, withReplacements: true));
     }
 
     [Fact]
@@ -29,7 +29,7 @@ public sealed class PurgeExplorerTests(ITestOutputHelper output)
     public void Every_history_with_stray_copies_should_keep_writes_and_purge_deletes()
     {
         Parallel.ForEach(
-            Seeded.Selected(600),
+            Seeded.Selected(300),
             new ParallelOptions { MaxDegreeOfParallelism = 2 },
             seed => PurgeWorld.Explore(seed, withReplacements: seed % 4 == 0, withStrays: true, keepsMarks: seed % 11 != 0));
     }

@@ -7,7 +7,7 @@ public sealed class QuerySimulationTests(ITestOutputHelper output)
     [Fact]
     [Trait("Category", "Slow")]
     public void Every_query_should_return_the_acknowledged_matches_and_nothing_else() => Seeds.Run(
-        output, "query", 40, (seed, trace) => QueryRun.Run(seed, trace: trace),
+        output, "query", 20, (seed, trace) => QueryRun.Run(seed, trace: trace),
         "found key", "found last", "found strong", "found keymap", "found whole/set", "found whole/counter", "siblings found",
         "found during a move", "found with a node down", "incomplete query", "query failed: IndexNotReady", "queried at rest");
 

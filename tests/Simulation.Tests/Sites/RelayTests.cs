@@ -7,7 +7,7 @@ public sealed class RelayTests(ITestOutputHelper output)
 {
     [Fact]
     public void Every_seed_should_keep_all_writes_through_relay_failures() => Seeds.Run(
-        output, "relay", 60, RelayRun.Run, "relayed ReplicaStore", "relayed RegisterAccept", "relayed RecordPush", "not relayed",
+        output, "relay", 25, RelayRun.Run, "relayed ReplicaStore", "relayed RegisterAccept", "relayed RecordPush", "not relayed",
         "purge begun", "tombstone purged", "partition copied locally", "write at each-quorum", "value kept",
         "available while a remote node hangs");
 

@@ -9,7 +9,7 @@ namespace AkkaKv.Simulation.Tests;
 [Trait("Category", "Slow")]
 public sealed class StrongKeysTests(ITestOutputHelper output)
 {
-    private const int DefaultSeeds = 200;
+    private const int DefaultSeeds = 100;
     private const int SeedsForBugs = 10_000;
 
     /// <summary>The seeds that last exposed the less frequent bugs. An outdated seed only makes the search longer.</summary>

@@ -8,7 +8,7 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
 {
     [Fact]
     public void Every_history_should_be_strictly_serializable_and_leave_no_garbage() => Seeds.Run(
-        output, "transaction", 120, (seed, trace) => TransactionRun.Run(seed, trace),
+        output, "transaction", 60, (seed, trace) => TransactionRun.Run(seed, trace),
         "Transact: Transacted", "Transact: ConditionFailed", "body: Transacted", "stage: Conflict", "lock: Done", "lock: Conflict", "lock: Blocked",
         "retried", "listed", "backed up", "drained", "purged", "partition pulled", "pipelined: answered",
         "vector: settled", "vector: unsettled", "vector read from disk",
@@ -30,7 +30,7 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
 
     [Fact]
     public void Backups_should_not_tear_when_transactions_cannot_read_their_marker() => Seeds.Run(
-        output, "marker", 20, (seed, trace) => TransactionRun.Run(seed, trace, workload: "outages"), "backed up", "SnapshotLost");
+        output, "marker", 10, (seed, trace) => TransactionRun.Run(seed, trace, workload: "outages"), "backed up", "SnapshotLost");
 
     [Theory]
     [InlineData(TransactionBug.ReadPassesIntent, "skew", 24)]

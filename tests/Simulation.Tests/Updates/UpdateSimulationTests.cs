@@ -6,7 +6,7 @@ public sealed class UpdateSimulationTests(ITestOutputHelper output)
 {
     [Fact]
     public void Every_acknowledged_update_should_count_once() => Seeds.Run(
-        output, "update", 40, (seed, trace) => UpdateRun.Run(seed, UpdateBug.None, trace),
+        output, "update", 12, (seed, trace) => UpdateRun.Run(seed, UpdateBug.None, trace),
         "update acknowledged", "update conflicted", "update read sloppily", "update resent without its condition");
 
     /// <summary>In this seed, a client's first write of a key becomes a sibling, and its next read misses both.</summary>

@@ -185,7 +185,7 @@ public sealed class FailureIndependenceTests
 
     /// <summary>Every two weeks, two members that share no local partition die together. A third member is always down.</summary>
     [Fact]
-    [Trait("Category", "Slow")]
+    [Soak("nodes")]
     public void Year_of_paired_deaths_among_300_nodes_should_need_no_operator()
     {
         var cluster = new ReplacementCluster(nodes: 300, partitions: 1_024, dataCenters: 3, racks: 5);

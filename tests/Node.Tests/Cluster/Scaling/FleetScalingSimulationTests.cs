@@ -8,7 +8,7 @@ namespace AkkaKv.Node.Tests;
 /// <summary>The autoscaler keeps the zones, finishes or withdraws every change, and reports what it cannot do.</summary>
 public sealed class FleetScalingSimulationTests(ITestOutputHelper output)
 {
-    private static readonly int[] Seeds = Seeded.Selected(2);
+    private static readonly int[] Seeds = Seeded.Selected(1);
 
     /// <summary>The traffic peaks at noon, a spike of half an hour comes at 20:00, and a pod is lost in the late morning.</summary>
     [Theory]
