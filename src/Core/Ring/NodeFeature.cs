@@ -153,4 +153,7 @@ public enum NodeFeature
 
     /// <summary>The stored formats of version 0.5.0.</summary>
     Version050 = 102,
+
+    /// <summary>The stored formats and messages of version 0.6.0.</summary>
+    Version060 = 103,
 }

@@ -15,6 +15,7 @@ internal sealed record UpgradeLevel(NodeFeature Feature, string Version)
         new(NodeFeature.Version030, "0.3.0"),
         new(NodeFeature.Version040, "0.4.0"),
         new(NodeFeature.Version050, "0.5.0"),
+        new(NodeFeature.Version060, "0.6.0"),
     ];
 
     public static UpgradeLevel Latest => All[^1];

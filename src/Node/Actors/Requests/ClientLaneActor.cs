@@ -33,7 +33,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
 
     /// <summary>The features that clients need to know about.</summary>
     private static readonly NodeFeature[] ClientFeatures =
-        [NodeFeature.AccessControl, NodeFeature.Version030, NodeFeature.Version040, NodeFeature.Version050];
+        [NodeFeature.AccessControl, NodeFeature.Version030, NodeFeature.Version040, NodeFeature.Version050, NodeFeature.Version060];
 
     private readonly NodeContext _node;
     private readonly NodeDisk _disk;
