@@ -17,6 +17,7 @@ public sealed class ClientOracleTests(ITestOutputHelper output)
         "write paced", "paced write rejected", "restarted peer avoided");
 
     [Fact]
+    [Trait("Kind", "PlantedBug")]
     public void Oracle_should_find_a_rejected_write_that_runs_anyway() => Seeds.Find(output, nameof(PlantedBug.ShedWriteRunsAnyway), (1, 200), seed =>
     {
         var fault = Xunit.Record.Exception(() => Simulation.RunContended(seed, bug: PlantedBug.ShedWriteRunsAnyway, isModelled: false));
@@ -24,12 +25,13 @@ public sealed class ClientOracleTests(ITestOutputHelper output)
     });
 
     [Theory]
-    [InlineData(nameof(PlantedBug.RetryMarkIgnored), 258)]
-    [InlineData(nameof(PlantedBug.OverdueAttemptAccepted), 68)]
-    [InlineData(nameof(PlantedBug.WriteContextCoversSiblings), 1)]
-    [InlineData(nameof(PlantedBug.MissingKeyHasNoContext), 1)]
+    [InlineData(nameof(PlantedBug.RetryMarkIgnored))]
+    [InlineData(nameof(PlantedBug.OverdueAttemptAccepted))]
+    [InlineData(nameof(PlantedBug.WriteContextCoversSiblings))]
+    [InlineData(nameof(PlantedBug.MissingKeyHasNoContext))]
     [Soak("ordinary-seeds")]
-    public void Oracle_alone_should_find(string bug, int firstSeed) => Seeds.Find(output, bug, (firstSeed, firstSeed + 2_000), seed =>
+    [Trait("Kind", "PlantedBug")]
+    public void Oracle_alone_should_find(string bug) => Seeds.Find(output, bug, (1, 2_000), seed =>
     {
         var fault = Xunit.Record.Exception(() => Simulation.RunContended(seed, bug: Enum.Parse<PlantedBug>(bug), isModelled: false));
         if (fault?.Message.Contains("which no writer had seen", StringComparison.Ordinal) == true) throw fault;

@@ -24,6 +24,7 @@ public sealed class ListingTests(ITestOutputHelper output)
     [Theory]
     [InlineData(nameof(PlantedBug.ListingPassesShortPage))]
     [InlineData(nameof(PlantedBug.OwnIndexSpeaksForAll))]
+    [Trait("Kind", "PlantedBug")]
     public void Checker_should_find(string bug) =>
         Seeds.Find(output, bug, (1, 200), seed => Simulation.RunListing(seed, Enum.Parse<PlantedBug>(bug)));
 }

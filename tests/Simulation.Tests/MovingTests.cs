@@ -30,6 +30,7 @@ public sealed class MovingTests(ITestOutputHelper output)
         output, "moving", 8, (seed, trace) => LeaveDuringOutageRun.Run(seed, trace), "hint delegated", "found after the outage");
 
     [Fact]
+    [Trait("Kind", "PlantedBug")]
     public void Client_responses_should_reveal_a_dropped_delegated_hint() =>
         Seeds.Find(output, "dropped hint", (1, 50), seed => LeaveDuringOutageRun.Run(seed, trace: null, dropsDelegatedHints: true));
 
@@ -38,10 +39,11 @@ public sealed class MovingTests(ITestOutputHelper output)
         Assert.Contains("put", Simulation.RunStreaming(seed: 86_613).Keys);
 
     [Theory]
-    [InlineData(nameof(PlantedBug.RangeDroppedEarly), 122)]
-    [InlineData(nameof(PlantedBug.PullResumesAfterReceivedRow), 4)]
-    public void Client_responses_should_reveal(string bug, int likelySeed) =>
-        Seeds.Find(output, bug, (likelySeed, 2_000), seed => Simulation.RunStreaming(seed, Enum.Parse<PlantedBug>(bug)));
+    [InlineData(nameof(PlantedBug.RangeDroppedEarly))]
+    [InlineData(nameof(PlantedBug.PullResumesAfterReceivedRow))]
+    [Trait("Kind", "PlantedBug")]
+    public void Client_responses_should_reveal(string bug) =>
+        Seeds.Find(output, bug, (1, 2_000), seed => Simulation.RunStreaming(seed, Enum.Parse<PlantedBug>(bug)));
 
     /// <summary>The checker rejects any timeout in a run without faults.</summary>
     [Fact]

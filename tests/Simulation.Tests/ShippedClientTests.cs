@@ -13,7 +13,8 @@ public sealed class ShippedClientTests(ITestOutputHelper output)
         "read started after a fair wait", "write started after a fair wait", "fair wait expired");
 
     [Fact]
-    public void Oracle_should_find_an_early_hedge_without_a_retry_mark() => Seeds.Find(output, "EarlyHedgeNotMarked", (216, 2_000), seed =>
+    [Trait("Kind", "PlantedBug")]
+    public void Oracle_should_find_an_early_hedge_without_a_retry_mark() => Seeds.Find(output, "EarlyHedgeNotMarked", (1, 2_000), seed =>
     {
         var fault = Xunit.Record.Exception(() => Simulation.RunShippedClient(seed, trace: null, omitsEarlyRetryFlags: true));
         if (fault?.Message.Contains("which no writer had seen", StringComparison.Ordinal) == true) throw fault;

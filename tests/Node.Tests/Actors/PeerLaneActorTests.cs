@@ -441,7 +441,7 @@ public sealed class PeerLaneActorTests : TestKit
         Assert.True(connection.IsDisposed);
     }
 
-    private LaneHello Hello() => new(_node.Document.ClusterId, LoneNode.Second, "n2", PeerSession, 1, 1);
+    private LaneHello Hello() => new(_node.Document.ClusterId, LoneNode.Second, "n2", PeerSession, 1, 1) { Features = Rings.Levels };
 
     private LaneFrame FrameOf(params LaneItem[] items) => new(PeerSession, ++_sent, [.. items], 1, HybridTimestamp.Of(1));
 

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Globalization;
 using AkkaKv.Protocol;
 
@@ -6,14 +7,24 @@ namespace AkkaKv.Node.Tests;
 /// <summary>Rings without a cluster.</summary>
 internal static class Rings
 {
+    /// <summary>The upgrade levels, which a peer must report to a node of a new cluster.</summary>
+    public static ImmutableArray<NodeFeature> Levels { get; } = [.. UpgradeLevel.All.Select(level => level.Feature)];
+
+    /// <summary>Adds the upgrade levels that a new cluster has.</summary>
+    public static RingDocument Finalized(RingDocument ring) => Finalization.OfFirstRing(ring, (_, _) => true);
+
+    /// <summary>Removes an upgrade level and all later ones, for a test of an upgrade that is not finalized.</summary>
+    public static RingDocument Before(NodeFeature level, RingDocument ring) =>
+        ring with { Features = ring.Features.RemoveRange(Levels.Where(other => other >= level)) };
+
     /// <summary>An initial ring of nodes n1, n2 and so on.</summary>
     public static RingDocument Of(params ReplicaId[] replicas)
     {
         var cards = replicas.Select((replica, place) => CardOf(place + 1) with { Replica = replica.Value });
-        return RingFounding.Found(cards, NodeSettings.FromHocon("akkakv { node.name = n1, cluster.partitions = 16 }").Cluster);
+        return Finalized(RingFounding.Found(cards, NodeSettings.FromHocon("akkakv { node.name = n1, cluster.partitions = 16 }").Cluster));
     }
 
-    /// <summary>A finalized ring with three racks and three replicas in each data center, and with scattered replica IDs.</summary>
+    /// <summary>A ring with three racks and three replicas in each data center, and with scattered replica IDs.</summary>
     public static RingDocument Large(int nodes, int dataCenters = 1, int partitions = 16)
     {
         var random = new Random(1);
@@ -24,7 +35,7 @@ internal static class Rings
             Rack = $"r{node / dataCenters % 3}",
         }).ToList();
         var settings = NodeSettings.FromHocon($"akkakv {{ node.name = n1, cluster.partitions = {partitions} }}");
-        return RingFounding.Found(cards, settings.Cluster).Needing(NodeFeature.Version050);
+        return Finalized(RingFounding.Found(cards, settings.Cluster));
     }
 
     /// <summary>A node whose name and replica ID are derived from its number.</summary>

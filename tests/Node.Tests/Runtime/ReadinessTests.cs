@@ -159,7 +159,7 @@ public sealed class ReadinessTests : IDisposable
         var members = _node.Document.Members;
         var lost = members[0] with { ReplicaId = new ReplicaId(0x1111), State = RingMemberState.Lost };
         var move = new Partition([0, 1, 2], 1) { Next = [3, 1, 2], Phase = phase };
-        _node.Parts.Lifecycle.Use(new Ring(_node.Document.Needing(NodeFeature.Version040) with
+        _node.Parts.Lifecycle.Use(new Ring(_node.Document with
         {
             Epoch = _node.Document.Epoch + 1,
             Members = [lost, members[1], members[2] with { DataCenter = "west" }, members[0] with { Replaces = 0 }],

@@ -54,7 +54,7 @@ internal sealed class AvailabilityRun(OutageCluster cluster)
     {
         var isUpgraded = Draw("upgraded", 0.3);
         var isRenamed = Draw("renamed", 0.3);
-        if (!isUpgraded) cluster.FinalizeUpgrade();
+        if (isUpgraded) cluster.BeginBeforeUpgrade();
         Expect($"Integer {Elements}", Push(isRenamed ? "old-list" : list, 0));
         Expect($"Integer {Elements / 4}", Score(isRenamed ? "old-set" : set, 0));
         if (isUpgraded) cluster.FinalizeUpgrade();

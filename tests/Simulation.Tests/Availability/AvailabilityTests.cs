@@ -103,7 +103,6 @@ public sealed class AvailabilityTests(ITestOutputHelper output)
     private static OutageCluster Create(ReadOnlyMemory<byte> lost)
     {
         var cluster = new OutageCluster(seed: 1, nodes: 6);
-        cluster.FinalizeUpgrade();
         cluster.Victims.AddRange(cluster.OwnersOf(lost).Take(2));
         return cluster;
     }

@@ -22,6 +22,7 @@ public sealed class HealingTests(ITestOutputHelper output)
         "replaced as a pair", "network partition recognized");
 
     [Fact]
+    [Trait("Kind", "PlantedBug")]
     public void Client_responses_should_reveal_sloppy_writes_without_a_third_copy() =>
-        Seeds.Find(output, "no third copy", (21, 400), seed => Simulation.RunReplacingSeveral(seed, trace: null, skipsThirdCopies: true));
+        Seeds.Find(output, "no third copy", (1, 400), seed => Simulation.RunReplacingSeveral(seed, trace: null, skipsThirdCopies: true));
 }

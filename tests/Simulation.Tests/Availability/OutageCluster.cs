@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-/// <summary>A cluster of strong keys with Redis servers, in which chosen nodes fail. Its upgrade is not finalized at first.</summary>
+/// <summary>A cluster of strong keys with Redis servers, in which chosen nodes fail.</summary>
 internal sealed class OutageCluster : IDisposable
 {
     private const int SweepPasses = 6;
@@ -34,7 +34,10 @@ internal sealed class OutageCluster : IDisposable
         return reply;
     };
 
-    public void FinalizeUpgrade() => Change(Simulation.Ring.Document.Needing(NodeFeature.Version030));
+    /// <summary>Makes an empty cluster write the formats from before local transactions, until <see cref="FinalizeUpgrade"/>.</summary>
+    public void BeginBeforeUpgrade() => Change(Rings.Before(GatedFeature.LocalTransactions.Level, Simulation.Ring.Document));
+
+    public void FinalizeUpgrade() => Change(Rings.Finalized(Simulation.Ring.Document));
 
     public IEnumerable<SimNode> OwnersOf(ReadOnlyMemory<byte> key) => Simulation.OwnersOf(System.Text.Encoding.UTF8.GetString(key.Span));
 

@@ -118,6 +118,9 @@ public sealed class CoordinatorTests
         coordinator.OnResponse(dotRequest, new ReplicaStored());
 
         foreach (var owner in (ReplicaId[])[A, B, C]) coordinator.OnPeerLost(owner);
+        // The coordinator marks each fallback node on its own disk before it sends the record there.
+        while (_port.Asks.Any(ask => ask.Request is MarkHolderRequest))
+            coordinator.OnResponse(_port.Take<MarkHolderRequest>(d).Number, new ReplicaStored());
         coordinator.OnResponse(_port.Take<ReplicaStore>(e).Number, new ReplicaStored());
         Assert.Equal(["D", "E"], Assert.IsType<Written>(_port.ReplyTo(1)).Replicas.Order());
     }

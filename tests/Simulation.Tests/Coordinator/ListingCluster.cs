@@ -36,7 +36,7 @@ internal sealed class ListingCluster : ICoordinatorPort
         var host = new ScriptedHost(Replica(1), new NodeClock(_events))
         {
             Settings = ScriptedHost.ProductionDelays with { RequestLimit = 10, HedgeAfterMilliseconds = 20 },
-            Ring = new Ring(ring),
+            Ring = new Ring(Rings.Finalized(ring)),
             OlderRelease = OlderRelease,
         };
         Coordinator = host.CreateCoordinator(this);

@@ -1,4 +1,3 @@
-using AkkaKv.Node.Tests;
 using AkkaKv.Protocol;
 using AkkaKv.Testing;
 using Microsoft.Extensions.Time.Testing;

@@ -11,12 +11,12 @@ public sealed class FailoverSimulationTests(ITestOutputHelper output)
         "returned while a node stays down", "returned after a removal", "crashed before storing hints", "marked as remote",
         "pinned request failed", "condition failed", "deleted a key that another data center had not replicated");
 
-    /// <summary>Each search starts at the seed that last exposed the bug. An outdated seed only makes it longer.</summary>
     [Theory]
-    [InlineData(nameof(FailoverBug.StaysAtTiebreaker), 150)]
-    [InlineData(nameof(FailoverBug.LostHintsForgotten), 3)]
-    [InlineData(nameof(FailoverBug.CrashIgnored), 81)]
-    [InlineData(nameof(FailoverBug.PinIgnored), 5)]
-    public void Planted_bug_should_be_detected(string bug, int firstSeed) =>
-        Seeds.Find(output, bug, (firstSeed, firstSeed + 150), seed => FailoverRun.Run(seed, null, Enum.Parse<FailoverBug>(bug)));
+    [InlineData(nameof(FailoverBug.StaysAtTiebreaker))]
+    [InlineData(nameof(FailoverBug.LostHintsForgotten))]
+    [InlineData(nameof(FailoverBug.CrashIgnored))]
+    [InlineData(nameof(FailoverBug.PinIgnored))]
+    [Trait("Kind", "PlantedBug")]
+    public void Planted_bug_should_be_detected(string bug) =>
+        Seeds.Find(output, bug, (1, 1_000), seed => FailoverRun.Run(seed, null, Enum.Parse<FailoverBug>(bug)));
 }

@@ -22,5 +22,6 @@ public sealed class LoadSimulationTests(ITestOutputHelper output)
     [Theory]
     [MemberData(nameof(Bugs))]
     [Soak("ordinary-seeds")]
+    [Trait("Kind", "PlantedBug")]
     public void Checker_should_find(string bug) => Seeds.Find(output, bug, (1, 2_000), seed => LoadRun.Run(seed, Enum.Parse<LoadBug>(bug)));
 }

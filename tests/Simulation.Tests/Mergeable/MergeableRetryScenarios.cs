@@ -14,8 +14,6 @@ public sealed class MergeableRetryScenarios
 
     public MergeableRetryScenarios()
     {
-        _simulation.Ring = new Ring(_simulation.Ring.Document.Needing(NodeFeature.Version050) with { Epoch = 2 });
-        foreach (var node in _simulation.Nodes) node.TakeRing(_simulation.Ring);
         _simulation.RunUntilQuiet();
         _owners = _simulation.OwnersOf(Key);
     }

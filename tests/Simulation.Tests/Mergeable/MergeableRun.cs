@@ -32,7 +32,7 @@ internal sealed class MergeableRun
         _simulation.Moves.MaximumPartitions = PartitionCut.Least;
         _simulation.Alter = (node, request) => MergeableBugs.Alter(bug, node, Observe(node, request));
         foreach (var node in _simulation.Nodes) node.Disk.OnPersisted = (key, row) => MergeableStates.Observe(node, key, row);
-        EnableMergeableValues();
+        AddStrongRule();
 
         _keys = [.. Enumerable.Range(0, shape.OneOf([1, 1, 2])).Select(NewKey)];
         _simulation.Keys = [.. _keys.Select(key => key.Name)];
@@ -85,9 +85,9 @@ internal sealed class MergeableRun
         };
     }
 
-    private void EnableMergeableValues()
+    private void AddStrongRule()
     {
-        var document = _simulation.Ring.Document.Needing(NodeFeature.Version050);
+        var document = _simulation.Ring.Document;
         var rules = document.ConflictRules.Add(new ConflictRule([.. "strong"u8], ConflictPolicy.Strong));
         _simulation.Ring = new Ring(RuleChange.Marked(document with { Epoch = 2, ConflictRules = rules }));
         foreach (var node in _simulation.Nodes) node.TakeRing(_simulation.Ring);

@@ -15,7 +15,7 @@ internal sealed class MonthCluster
         Simulation.Network.WanMicroseconds = 5_000;
         Simulation.RequiresThirdCopies = true;
 
-        var first = Simulation.Ring.Document.Needing(NodeFeature.Version040).Needing(NodeFeature.Version050);
+        var first = Simulation.Ring.Document;
         var members = first.Members.Select(member => member with { Rack = RackOf(Simulation.NodeOf(member.ReplicaId)) }).ToList();
         var owners = ClaimPlanner.Claim(members, shape.Partitions, first.DataCenters);
         Simulation.Ring = new Ring(first with

@@ -8,22 +8,12 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
 {
     private const int SeedLimit = 2_000;
 
-    /// <summary>The seeds that last exposed the less frequent bugs. An outdated seed only makes the search longer.</summary>
-    private static readonly Dictionary<PlantedBug, int> LikelySeeds = new()
-    {
-        [PlantedBug.AcknowledgedBeforeSync] = 29,
-        [PlantedBug.CompactionTrustsItsClock] = 49,
-        [PlantedBug.CoordinatorKeepsNoHint] = 26,
-        [PlantedBug.EpochNotRaisedAfterCrash] = 42,
-        [PlantedBug.HintRemovedForAnotherVersion] = 110,
-        [PlantedBug.UnseenNotTold] = 56,
-    };
-
     public static TheoryData<string> Bugs =>
         [.. Enum.GetValues<PlantedBug>().Where(IsMetByChance).Select(bug => bug.ToString())];
 
     [Theory]
     [MemberData(nameof(Bugs))]
+    [Trait("Kind", "PlantedBug")]
     public void Checker_should_find(string bug) => Find(bug, looksInside: true);
 
     /// <summary>
@@ -39,6 +29,7 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(BugsSeenFromOutside))]
+    [Trait("Kind", "PlantedBug")]
     public void Client_responses_and_final_state_should_reveal(string bug) => Find(bug, looksInside: false);
 
     private static bool IsMetByChance(PlantedBug bug) => bug is not (PlantedBug.None or PlantedBug.CaughtUpTooEarly) && bug < PlantedBug.MoveFenceIgnored;
@@ -46,7 +37,7 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     private void Find(string name, bool looksInside)
     {
         var bug = Enum.Parse<PlantedBug>(name);
-        var first = looksInside ? LikelySeeds.GetValueOrDefault(bug, 1) : 1;
-        Seeds.Find(output, name, (first, SeedLimit), seed => Simulation.Run(seed, bug, looksInside: looksInside));
+        var mistake = looksInside ? name : $"{name} from outside";
+        Seeds.Find(output, mistake, (1, SeedLimit), seed => Simulation.Run(seed, bug, looksInside: looksInside));
     }
 }

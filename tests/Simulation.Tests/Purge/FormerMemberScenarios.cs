@@ -9,6 +9,8 @@ public sealed class FormerMemberScenarios
 
     private PurgeWorld _world = new(20270105) { PadsVectors = true };
 
+    public FormerMemberScenarios() => _world.SkipFirstSurvey();
+
     [Fact]
     public void Vector_should_have_at_most_8_entries_through_300_replacements()
     {
@@ -108,6 +110,7 @@ public sealed class FormerMemberScenarios
     public void Comparing_only_after_the_raise_should_be_found_to_resurrect_a_version()
     {
         _world = new PurgeWorld(20270105, PurgeBug.VectorsComparedLate) { PadsVectors = true };
+        _world.SkipFirstSurvey();
         DelayOldVersionPastPruning();
 
         Assert.Contains("came back", Assert.Throws<SimulationFault>(_world.HealAndCheck).Message, StringComparison.Ordinal);

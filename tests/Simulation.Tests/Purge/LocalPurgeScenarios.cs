@@ -219,11 +219,10 @@ public sealed class LocalPurgeScenarios
         Assert.True(owner.Host.IsCatchingUp(Simulation.TokenOf(Key)));
     }
 
-    /// <summary>Starts a cluster and finalizes its upgrade, which its schedulers follow with the first survey.</summary>
+    /// <summary>Starts a cluster, and lets its schedulers make the first survey.</summary>
     private void Found(int nodes, int dataCenters = 1, int spares = 0)
     {
         _simulation = Simulation.With(Faults.None, seed: 1, nodes, spares: spares, isModelled: false, dataCenters: dataCenters);
-        Use(_simulation.Ring.Document.Needing(NodeFeature.Version050) with { Epoch = 2 });
         RunSchedulers(intervals: 1);
     }
 

@@ -128,7 +128,6 @@ public sealed class PurgeCoordinatorTests
     [Fact]
     public void Record_from_before_a_purge_should_not_leave_a_node_that_knows_of_the_purge()
     {
-        _coordinator.Ring = new Ring(_ring.Document.Needing(NodeFeature.Version050) with { Epoch = 2 });
         _coordinator.Start(1, new Put(_key, "v1") { WriteId = new WriteId(Guid.Empty, 1) }, deadline: 1000);
         var dotRequest = _port.Take<AssignDotRequest>(A).Number;
         var made = Record("v1", A, isTombstone: false);

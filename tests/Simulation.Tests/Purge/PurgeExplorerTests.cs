@@ -31,29 +31,40 @@ public sealed class PurgeExplorerTests(ITestOutputHelper output)
         Parallel.ForEach(
             Seeded.Selected(300),
             new ParallelOptions { MaxDegreeOfParallelism = 2 },
-            seed => PurgeWorld.Explore(seed, withReplacements: seed % 4 == 0, withStrays: true, keepsMarks: seed % 11 != 0));
+            seed => PurgeWorld.Explore(seed, withReplacements: seed % 4 == 0, withStrays: true));
     }
 
-    /// <summary>The search begins shortly before a seed that is known to find the bug.</summary>
-    [Theory]
-    [InlineData(nameof(PurgeBug.FallbackNotMarked), 1)]
-    [InlineData(nameof(PurgeBug.FormerOwnerNotMarked), 1_550)]
-    [InlineData(nameof(PurgeBug.AbsentMemberSurveyed), 2_750)]
-    [InlineData(nameof(PurgeBug.HashNotChecked), 15_000)]
-    public void Planted_bug_should_be_found_with_stray_copies(string name, int firstSeed)
+    [Fact]
+    [Trait("Category", "Slow")]
+    public void Every_history_before_finalization_should_keep_writes_and_purge_deletes()
     {
-        var bug = Enum.Parse<PurgeBug>(name);
-        Seeds.Find(output, name, (firstSeed, 20_000), seed => PurgeWorld.Explore(seed, bug, withStrays: true, keepsMarks: true));
+        Parallel.ForEach(
+            Seeded.Selected(100),
+            new ParallelOptions { MaxDegreeOfParallelism = 2 },
+            seed => PurgeWorld.Explore(seed, withReplacements: seed % 4 == 0, withStrays: seed % 3 == 0, keepsMarks: false));
     }
 
     [Theory]
-    [InlineData(nameof(PurgeBug.PresentMemberPruned), 1_300)]
-    [InlineData(nameof(PurgeBug.VectorsNotCompared), 5_850)]
-    [InlineData(nameof(PurgeBug.NumberNotRaised), 1)]
-    public void Planted_bug_should_be_found_with_replacements(string name, int firstSeed)
+    [InlineData(nameof(PurgeBug.FallbackNotMarked))]
+    [InlineData(nameof(PurgeBug.FormerOwnerNotMarked))]
+    [InlineData(nameof(PurgeBug.AbsentMemberSurveyed))]
+    [InlineData(nameof(PurgeBug.HashNotChecked))]
+    [Trait("Kind", "PlantedBug")]
+    public void Planted_bug_should_be_found_with_stray_copies(string name)
     {
         var bug = Enum.Parse<PurgeBug>(name);
-        Seeds.Find(output, name, (firstSeed, 20_000), seed => PurgeWorld.Explore(seed, bug, withReplacements: true));
+        Seeds.Find(output, $"{name} with stray copies", (1, 20_000), seed => PurgeWorld.Explore(seed, bug, withStrays: true));
+    }
+
+    [Theory]
+    [InlineData(nameof(PurgeBug.PresentMemberPruned))]
+    [InlineData(nameof(PurgeBug.VectorsNotCompared))]
+    [InlineData(nameof(PurgeBug.NumberNotRaised))]
+    [Trait("Kind", "PlantedBug")]
+    public void Planted_bug_should_be_found_with_replacements(string name)
+    {
+        var bug = Enum.Parse<PurgeBug>(name);
+        Seeds.Find(output, $"{name} with replacements", (1, 20_000), seed => PurgeWorld.Explore(seed, bug, withReplacements: true));
     }
 
     /// <summary>One of the bugs takes thousands of histories to find, so it is included only when more seeds are requested.</summary>
@@ -63,6 +74,7 @@ public sealed class PurgeExplorerTests(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(Bugs))]
+    [Trait("Kind", "PlantedBug")]
     public void Planted_bug_should_be_found(string name)
     {
         var bug = Enum.Parse<PurgeBug>(name);

@@ -16,9 +16,9 @@ internal sealed partial class PurgeWorld
     /// <param name="bug">The bug to plant.</param>
     /// <param name="withReplacements">True to also replace owners, and to prune every entry that can be pruned.</param>
     /// <param name="withStrays">True to spread copies over the other members, which are often absent, become owners or are lost.</param>
-    /// <param name="keepsMarks">True to purge with only the members that may hold copies.</param>
+    /// <param name="keepsMarks">False to purge with all members, as a cluster does whose upgrade is not finalized.</param>
     public static void Explore(
-        int seed, PurgeBug bug = PurgeBug.None, bool withReplacements = false, bool withStrays = false, bool keepsMarks = false)
+        int seed, PurgeBug bug = PurgeBug.None, bool withReplacements = false, bool withStrays = false, bool keepsMarks = true)
     {
         SynchronizationContext.SetSynchronizationContext(null);
         var world = new PurgeWorld(seed, bug, keepsMarks) { Loss = seed % 3 == 0 ? 0 : 0.05, AnswerChance = 0.7, FreezeChance = seed % 2 * 0.1 };

@@ -9,7 +9,9 @@ public sealed partial class PurgeScenarios
 {
     private const string Key = "a";
 
-    private readonly PurgeWorld _world = new(20261128);
+    private PurgeWorld _world = new(20261128);
+
+    public PurgeScenarios() => _world.SkipFirstSurvey();
 
     private PurgeNode A => _world.A;
 
@@ -90,6 +92,7 @@ public sealed partial class PurgeScenarios
     [Fact]
     public void Down_member_should_block_a_purge_without_stray_marks()
     {
+        _world = new PurgeWorld(20261128, keepsMarks: false);
         PutAndDelete();
         D.IsUp = false;
         var blocked = _world.Run(() => _world.PurgeAsync(A));

@@ -38,7 +38,7 @@ internal sealed partial class PurgeWorld
     /// <summary>For each write, one bit for itself and for each write that it has seen.</summary>
     private readonly Dictionary<WriteId, ulong> _masks = [];
 
-    public PurgeWorld(int seed, PurgeBug bug = PurgeBug.None, bool keepsMarks = false)
+    public PurgeWorld(int seed, PurgeBug bug = PurgeBug.None, bool keepsMarks = true)
     {
         KeepsMarks = keepsMarks;
         _random = new Random(seed);

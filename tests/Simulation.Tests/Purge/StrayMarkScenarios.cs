@@ -33,7 +33,7 @@ public sealed class StrayMarkScenarios
 
     private static void DeleteAndHeal(PurgeBug bug, Action<PurgeWorld> write)
     {
-        var world = new PurgeWorld(seed: 1, bug, keepsMarks: true);
+        var world = new PurgeWorld(seed: 1, bug);
         world.SkipFirstSurvey();
         write(world);
         world.Put(Key, world.A, isDelete: true, seen: PurgeWorld.Read(Key, world.A));

@@ -42,7 +42,6 @@ internal sealed class QueryRun
             partitions: PartitionCut.Least, dataCenters: dataCenters, lanes: new LaneSettings());
         _simulation.Moves.MaximumPartitions = PartitionCut.Least;
         _keys = [.. Names.Select(name => new QueriedKey(_simulation, name))];
-        FinalizeUpgrade(_simulation);
         WatchRun.MakeStrong(_simulation, "strong");
     }
 
@@ -70,12 +69,6 @@ internal sealed class QueryRun
         var ring = simulation.Ring.Document;
         var index = new FieldIndex(ring.Epoch + 1, name, [.. Encoding.UTF8.GetBytes(prefix)], FieldPath.Parse(path));
         simulation.Ring = new Ring(ring with { Epoch = ring.Epoch + 1, Indexes = ring.Indexes.RemoveAll(old => old.Name == name).Add(index) });
-    }
-
-    public static void FinalizeUpgrade(Simulation simulation)
-    {
-        var ring = simulation.Ring.Document.Needing(NodeFeature.Version030).Needing(NodeFeature.Version040).Needing(NodeFeature.Version050);
-        simulation.Ring = new Ring(ring with { Epoch = ring.Epoch + 1 });
     }
 
     private void Run()

@@ -100,7 +100,6 @@ public sealed class QueryScenarios
     private void Start(int nodes, int dataCenters = 1)
     {
         _simulation = Simulation.With(Faults.None, seed: 1, nodes, isModelled: false, dataCenters: dataCenters);
-        QueryRun.FinalizeUpgrade(_simulation);
         QueryRun.Declare(_simulation, Query.Index, "key", "$.user");
         foreach (var node in _simulation.Nodes) node.TakeRing(_simulation.Ring);
         foreach (var node in _simulation.Nodes) node.Disk.Keys!.CompletesFields = true;

@@ -1,5 +1,3 @@
-using AkkaKv.Protocol;
-
 namespace AkkaKv.Simulation.Tests;
 
 [Soak("strong-seeds")]
@@ -12,9 +10,6 @@ public sealed class IndexCleanupTests : RedisScenario
     public IndexCleanupTests()
         : base(hasTransactions: true)
     {
-        var ring = Cluster.Simulation.Ring.Document;
-        Cluster.Simulation.Ring = new Ring(ring.Needing(NodeFeature.Version030) with { Epoch = ring.Epoch + 1 });
-        foreach (var node in Cluster.Simulation.Nodes) node.TakeRing(Cluster.Simulation.Ring);
         for (var first = 0; first < 1_500; first += 100)
             Other.Run($"ZADD k {string.Join(' ', Enumerable.Range(first, 100).Select(number => $"{number} member{number}"))}");
         Assert.Equal("Integer 1000", Other.Run("ZREMRANGEBYSCORE k 0 999"));

@@ -18,5 +18,6 @@ public sealed class RedisSimulationTests(ITestOutputHelper output)
     [InlineData(RedisBug.ConditionDropped)]
     [InlineData(RedisBug.RetryAsNewWrite)]
     [InlineData(RedisBug.TimeoutCountsAsRejection)]
+    [Trait("Kind", "PlantedBug")]
     public void Planted_bug_should_be_found(RedisBug bug) => Seeds.Find(output, bug.ToString(), (1, 500), seed => RedisRun.Run(seed, bug));
 }

@@ -14,11 +14,10 @@ internal static class SizedRings
         (nodes, dataCenters), _ => Found(Enumerable.Range(1, nodes).Select(node => CardOf(node, node % dataCenters)), Defaults));
 
     public static RingDocument Found(IEnumerable<MemberCard> cards, ClusterSettings settings) =>
-        Finalization.OfFirstRing(RingFounding.Found(cards, settings), (_, _) => true);
+        Rings.Finalized(RingFounding.Found(cards, settings));
 
     public static MemberCard CardOf(int node, int dataCenter = 0) =>
         new($"n{node}", (ulong)node, "127.0.0.1", 4052 + node, $"dc{dataCenter}", "r1", 1);
 
-    public static RingDocument BeforeFinalization(RingDocument ring) =>
-        ring with { Features = ring.Features.Remove(NodeFeature.Version050) };
+    public static RingDocument BeforeFinalization(RingDocument ring) => Rings.Before(NodeFeature.Version050, ring);
 }

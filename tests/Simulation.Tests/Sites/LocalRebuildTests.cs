@@ -22,7 +22,7 @@ public sealed class LocalRebuildTests(ITestOutputHelper output)
     public void First_pull_should_be_local_if_the_upgrade_is_finalized_and_local_owners_survive(int replicas, bool isFinalized, string expected)
     {
         var ring = Replacing(new SiteLayout(replicas, 2));
-        if (!isFinalized) ring = ring with { Features = ring.Features.Remove(NodeFeature.Version040) };
+        if (!isFinalized) ring = Rings.Before(GatedFeature.LocalRebuilds.Level, ring);
         var partition = ring.Partitions.First(partition => partition.Phase == MovePhase.Pending);
 
         var sources = RingMoves.SourcesOf(ring, partition, RingMoves.ArrivalsOf(partition).Single());

@@ -15,6 +15,7 @@ public sealed class RelayTests(ITestOutputHelper output)
     [InlineData(nameof(PlantedBug.RelayAcknowledgesForTargets))]
     [InlineData(nameof(PlantedBug.RelayedWriteIgnoresPurges))]
     [InlineData(nameof(PlantedBug.ImporterServesUnfinishedPull))]
+    [Trait("Kind", "PlantedBug")]
     public void Planted_bug_should_be_detected(string bug) =>
         Seeds.Find(output, bug, (1, 50), seed => RelayRun.Run(seed, Enum.Parse<PlantedBug>(bug)));
 }

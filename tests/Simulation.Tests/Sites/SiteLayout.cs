@@ -48,7 +48,7 @@ internal sealed class SiteLayout(params int[] replicas)
             faults, seed, nodes: 3 * replicas.Length, bug: Bug, isTraced: isTraced, spares: HasSpareSite ? 3 : 1, isModelled: isModelled,
             partitions: PartitionCut.Least, dataCenters: replicas.Length, hasSpareSite: HasSpareSite, lanes: lanes);
         ImmutableArray<DataCenterReplicas> sites = [.. replicas.Select((count, index) => new DataCenterReplicas($"dc{index + 1}", count))];
-        var ring = simulation.Ring.Document.Needing(NodeFeature.Version040) with
+        var ring = simulation.Ring.Document with
         {
             Epoch = 2,
             Replicas = replicas.Sum(),

@@ -20,10 +20,12 @@ public sealed class RuleTests(ITestOutputHelper output)
 
     [Fact]
     [Soak("strong-seeds")]
+    [Trait("Kind", "PlantedBug")]
     public void Planted_bug_should_be_found() => Find(RuleBug.RetryGetsNewId);
 
     [Fact]
     [Soak("strong-seeds")]
+    [Trait("Kind", "PlantedBug")]
     public void Rare_planted_bug_should_be_found() => Find(RuleBug.StrongAtOnce);
 
     private void Find(RuleBug bug) => Seeds.Find(output, bug.ToString(), (1, SeedsForBugs), seed => RuleRun.Run(seed, bug));

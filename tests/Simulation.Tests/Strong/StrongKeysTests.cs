@@ -1,4 +1,3 @@
-using AkkaKv.Testing;
 using Xunit.Abstractions;
 
 namespace AkkaKv.Simulation.Tests;
@@ -11,37 +10,6 @@ public sealed class StrongKeysTests(ITestOutputHelper output)
 {
     private const int DefaultSeeds = 100;
     private const int SeedsForBugs = 10_000;
-
-    /// <summary>The seeds that last exposed the less frequent bugs. An outdated seed only makes the search longer.</summary>
-    private static readonly Dictionary<StrongBug, int> LikelySeeds = new()
-    {
-        [StrongBug.ConsentToldBeforeSync] = 416,
-        [StrongBug.CreatedAboveReleasedBallot] = 317,
-        [StrongBug.FailedBallotReused] = 37,
-        [StrongBug.ForeignFloorUsed] = 32,
-        [StrongBug.ForeignPromiseUsed] = 163,
-        [StrongBug.MovedUnsettled] = 55,
-        [StrongBug.OldOwnersDecide] = 1_126,
-        [StrongBug.PromiseToldBeforeSync] = 121,
-        [StrongBug.PromiseUsedTwice] = 101,
-        [StrongBug.PromisedKeyCountsAsNew] = 284,
-        [StrongBug.PulledBeforeFence] = 1_812,
-        [StrongBug.PurgedBesideStrayCopy] = 472,
-        [StrongBug.QueryTrustsOneOwner] = 59,
-        [StrongBug.ReadJoinsEarlierOne] = 192,
-        [StrongBug.ReadTakesNewest] = 46,
-        [StrongBug.RebuiltFromOneOwner] = 34,
-        [StrongBug.RecoveredWithoutGathering] = 799,
-        [StrongBug.RecoveredWithoutRevisionFloor] = 69,
-        [StrongBug.RefusalsForgotten] = 86,
-        [StrongBug.RepairIgnoresPromises] = 872,
-        [StrongBug.RestoredCopyKeepsRows] = 265,
-        [StrongBug.ShorterListNotPulled] = 539,
-        [StrongBug.ShownBeforeSync] = 299,
-        [StrongBug.StandInVotes] = 27,
-        [StrongBug.UnverifiedDiskQueried] = 271,
-        [StrongBug.UnverifiedDiskVotes] = 55,
-    };
 
     public static TheoryData<string> Bugs =>
         [.. Enum.GetNames<StrongBug>().Except([nameof(StrongBug.None), nameof(StrongBug.PulledBeforeFence)])];
@@ -57,16 +25,14 @@ public sealed class StrongKeysTests(ITestOutputHelper output)
     [Theory]
     [MemberData(nameof(Bugs))]
     [Soak("strong-seeds")]
+    [Trait("Kind", "PlantedBug")]
     public void Planted_bug_should_be_found(string name) => Find(Enum.Parse<StrongBug>(name));
 
     [Fact]
     [Soak("strong-seeds")]
+    [Trait("Kind", "PlantedBug")]
     public void Rare_planted_bug_should_be_found() => Find(StrongBug.PulledBeforeFence);
 
-    private void Find(StrongBug bug)
-    {
-        var first = LikelySeeds.GetValueOrDefault(bug, 1);
-        var count = Seeded.Number("AKKAKV_SEEDS") ?? SeedsForBugs;
-        Seeds.Find(output, bug.ToString(), (first, first + count - 1), seed => StrongRun.Run(seed, bug));
-    }
+    private void Find(StrongBug bug) =>
+        Seeds.Find(output, bug.ToString(), (1, SeedsForBugs), seed => StrongRun.Run(seed, bug));
 }

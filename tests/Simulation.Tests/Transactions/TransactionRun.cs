@@ -37,8 +37,6 @@ internal sealed class TransactionRun
         if (workload.HasTinyLimits) UseTinyLimits(shape, workload.HasCollections);
         var options = new Chance(seed ^ 0x10ca1);
         if (workload.ReplacesMembers) Simulation.KeyCopies = new GlobalKeyCopies(Simulation.Ring.Document.Partitions.Length);
-        if (workload.LosesMarker || workload.ReplacesMembers || (bug == TransactionBug.None && options.Of(0.5)))
-            Simulation.Ring = new Ring(Simulation.Ring.Document.Needing(NodeFeature.Version030));
         Simulation.ReportsOutages = bug == TransactionBug.None && options.Of(0.5);
         foreach (var node in Simulation.Nodes) node.TakeRing(Simulation.Ring);
         if (isTraced) Simulation.Trace.Add($"{workload.Name}, {faults}");
@@ -175,7 +173,6 @@ internal sealed class TransactionRun
 
     private void UseTinyLimits(Chance shape, bool hasPages)
     {
-        Simulation.Ring = new Ring(Simulation.Ring.Document.Needing(NodeFeature.Version030));
         Simulation.TransactionSizes = new SizeRules
         {
             Ordinary = TransactionSize.Ordinary with { UsedKeys = shape.Between(1, 4), ChangedKeys = shape.Between(1, hasPages ? 8 : 2) },

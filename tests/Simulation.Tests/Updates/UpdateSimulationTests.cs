@@ -15,14 +15,17 @@ public sealed class UpdateSimulationTests(ITestOutputHelper output)
         Assert.Contains("update acknowledged", UpdateRun.Run(297, UpdateBug.None, trace: null).Keys);
 
     [Fact]
+    [Trait("Kind", "PlantedBug")]
     public void Checker_should_find_an_update_that_ignores_its_clients_last_write() =>
         Find(UpdateBug.LastWriteForgotten, "did not build on");
 
     [Fact]
+    [Trait("Kind", "PlantedBug")]
     public void Checker_should_find_an_update_that_starts_over_after_an_unknown_outcome() =>
         Find(UpdateBug.TimeoutTakenForConflict, "applied twice");
 
     [Fact]
+    [Trait("Kind", "PlantedBug")]
     public void Checker_should_find_an_update_that_needs_a_quorum() => Find(UpdateBug.ConditionRequired, "failed although");
 
     private void Find(UpdateBug bug, string symptom) => Seeds.Find(output, bug.ToString(), (1, 2_000), seed =>

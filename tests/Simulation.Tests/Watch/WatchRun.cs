@@ -94,12 +94,12 @@ internal sealed class WatchRun
         foreach (var node in simulation.Nodes) node.TakeRing(simulation.Ring);
     }
 
-    /// <summary>Finalizes the upgrade, and declares or drops a feed on all nodes at once.</summary>
+    /// <summary>Declares or drops a feed on all nodes at once.</summary>
     public static void DeclareFeed(Simulation simulation, string prefix, TimeSpan? retention, long? limitBytes = null)
     {
-        var finalized = simulation.Ring.Document.Needing(NodeFeature.Version040).Needing(NodeFeature.Version050);
+        var ring = simulation.Ring.Document;
         var edit = new FeedEdit([.. Encoding.UTF8.GetBytes(prefix)], retention) { LimitBytes = limitBytes };
-        simulation.Ring = new Ring(edit.ApplyTo(finalized with { Epoch = finalized.Epoch + 1 }));
+        simulation.Ring = new Ring(edit.ApplyTo(ring with { Epoch = ring.Epoch + 1 }));
         foreach (var node in simulation.Nodes) node.TakeRing(simulation.Ring);
     }
 

@@ -28,6 +28,7 @@ public sealed class WatchSimulationTests(ITestOutputHelper output)
     [InlineData(WatchBug.ReplayEndsEarly)]
     [InlineData(WatchBug.InheritedLogDropped)]
     [Soak("ordinary-seeds")]
+    [Trait("Kind", "PlantedBug")]
     public void Planted_bug_should_be_found(WatchBug bug) =>
         Seeds.Find(output, bug.ToString(), (1, SeedsForBugs), seed => WatchRun.Run(seed, bug));
 }

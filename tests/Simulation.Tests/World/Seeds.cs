@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using AkkaKv.Testing;
 using Xunit.Abstractions;
 
@@ -47,13 +48,19 @@ internal static class Seeds
     }
 
     /// <summary>Runs seeds with a planted bug until one fails. The test fails if no seed detects the bug.</summary>
+    /// <remarks>The search begins with the bug's seed in <see cref="RecordedSeeds"/>.</remarks>
     /// <param name="output">Receives the seed that failed.</param>
-    /// <param name="mistake">The bug's display name.</param>
+    /// <param name="mistake">The bug's display name, which is unique in its test class.</param>
     /// <param name="seeds">The first and last seed.</param>
     /// <param name="run">Runs one seed with the bug.</param>
-    public static void Find(ITestOutputHelper output, string mistake, (int First, int Last) seeds, Action<int> run)
+    /// <param name="source">The file of the test class.</param>
+    public static void Find(
+        ITestOutputHelper output, string mistake, (int First, int Last) seeds, Action<int> run, [CallerFilePath] string source = "")
     {
-        for (var seed = seeds.First; seed <= seeds.Last; seed++)
+        var name = $"{Path.GetFileNameWithoutExtension(source)}: {mistake}";
+        var candidates = Enumerable.Sequence(seeds.First, seeds.Last, step: 1);
+        if (RecordedSeeds.Of(name) is { } recorded) candidates = candidates.Prepend(recorded);
+        foreach (var seed in candidates)
         {
             try
             {
@@ -62,6 +69,7 @@ internal static class Seeds
             catch (SimulationFault fault)
             {
                 output.WriteLine($"Seed {seed}: {fault.Message}");
+                RecordedSeeds.Record(name, seed);
                 return;
             }
         }

@@ -27,7 +27,7 @@ internal sealed class SimClientLane : ILaneRequestPort
         _requests = new LaneRequests(gate, gate.Monitor.Clients.Local, this, SimRequestHost.Settings.Timeout);
         _inbox.Open(hello.Session);
         _outbox.Open(hello.Session);
-        var self = new LaneHello(node.Ring.Document.ClusterId, node.Id, node.Name, hello.Session, node.Ring.Epoch, 1) { Features = [NodeFeature.Version040] };
+        var self = new LaneHello(node.Ring.Document.ClusterId, node.Id, node.Name, hello.Session, node.Ring.Epoch, 1) { Features = Rings.Levels };
         node.Later(TransitMicroseconds, () => Tell(new LaneWelcome(hello.Session, self) { DataCenter = node.Ring.DataCenterOf(node.Id) }));
     }
 

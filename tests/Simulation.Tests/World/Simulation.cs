@@ -82,10 +82,7 @@ internal sealed class Simulation
         var ids = Enumerable.Range(1, names.Count).Select(place => new ReplicaId((ulong)place)).ToList();
         if (!isScripted) Chance.Shuffle(ids);
         Nodes = [.. ids.Select((id, place) => new SimNode(this, names[place], id) { DataCenter = $"dc{SiteOf(place) + 1}" })];
-        var document = RingOf([.. Nodes.Take(names.Count - spares)], partitions, replicas, writeQuorum, readQuorum, isScripted);
-        // Every fourth seed uses the formats from before the upgrade, and so do the recorded seeds of the planted bugs.
-        if (bug == PlantedBug.None && seed % 4 != 0) document = document.Needing(NodeFeature.Version040);
-        if (bug == PlantedBug.None && seed % 4 == 3) document = document.Needing(NodeFeature.Version050);
+        var document = Rings.Finalized(RingOf([.. Nodes.Take(names.Count - spares)], partitions, replicas, writeQuorum, readQuorum, isScripted));
         Ring = new Ring(document);
         RingWithoutPolicies = new Ring(document with { ConflictRules = [] });
         foreach (var node in Nodes) node.Disk.Ring = Ring;

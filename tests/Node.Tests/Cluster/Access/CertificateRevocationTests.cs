@@ -7,8 +7,8 @@ public sealed class CertificateRevocationTests
 {
     private const long Noon = 1_800_000_000_000;
 
-    private static readonly RingDocument Upgraded = Rings.Of(new ReplicaId(1), new ReplicaId(2), new ReplicaId(3)) with { Access = Enforced };
-    private static readonly RingDocument Finalized = Upgraded.Needing(NodeFeature.Version030);
+    private static readonly RingDocument Finalized = Rings.Of(new ReplicaId(1), new ReplicaId(2), new ReplicaId(3)) with { Access = Enforced };
+    private static readonly RingDocument Upgraded = Rings.Before(GatedFeature.CertificateRevocation.Level, Finalized);
 
     [Fact]
     public void Stored_format_should_not_change()
@@ -56,11 +56,12 @@ public sealed class CertificateRevocationTests
         var access = Enforced.WithoutCertificates("root", At(Noon)).WithoutUserAndCertificates("app", At(Noon));
         var request = TestRestores.Request(TestRestores.Ring() with { Access = access });
         var target = TestRestores.Ring() with { Access = AccessPolicy.Empty.User("root") };
+        var upgraded = Rings.Before(GatedFeature.CertificateRevocation.Level, target);
 
-        var refusal = Assert.Throws<RingChangeException>(() => RestoreRing.Of(target, request, At(Noon), minimumToken: 1));
+        var refusal = Assert.Throws<RingChangeException>(() => RestoreRing.Of(upgraded, request, At(Noon), minimumToken: 1));
 
         Assert.Contains("akkakv cluster finalize", refusal.Message, StringComparison.Ordinal);
-        var restored = RestoreUsers.Of(RestoreRing.Of(target.Needing(NodeFeature.Version030), request, At(Noon), minimumToken: 1), request);
+        var restored = RestoreUsers.Of(RestoreRing.Of(target, request, At(Noon), minimumToken: 1), request);
         Assert.Equal((Noon, 0), (restored.Revocations.Of("app"), restored.Revocations.Of("root")));
     }
 

@@ -39,7 +39,7 @@ internal sealed class ReplacementCluster
             ContextKey = [.. new byte[32]],
             ConflictRules = [new ConflictRule([], ConflictPolicy.Strong)],
         };
-        Ring = new Ring(document.Needing(NodeFeature.Version040));
+        Ring = new Ring(Rings.Finalized(document));
         foreach (var member in members) StartProcess(member.ReplicaId);
     }
 

@@ -9,7 +9,7 @@ public sealed class FinalizationTests
 {
     private static readonly ReplicaId Second = new(2);
     private static readonly ReplicaId Third = new(3);
-    private static readonly RingDocument Upgraded = Rings.Of(new ReplicaId(1), Second, Third);
+    private static readonly RingDocument Upgraded = Rings.Of(new ReplicaId(1), Second, Third) with { Features = [] };
     private static readonly Finalization Ready = new((_, _) => true, _ => true);
 
     [Fact]

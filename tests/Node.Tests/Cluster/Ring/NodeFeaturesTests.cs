@@ -44,7 +44,7 @@ public sealed class NodeFeaturesTests : IDisposable
         var joined = RingChange.Apply(next, [new JoinEdit(card)]);
         Assert.Contains(
             "for it: n4.", Assert.Throws<RingChangeException>(() => Features.Check(next, joined)).Message, StringComparison.Ordinal);
-        Features.Note(new LaneHello(Guid.Empty, new ReplicaId(4), "n4", 0, 0, 1) { Features = [Feature] });
+        Features.Note(new LaneHello(Guid.Empty, new ReplicaId(4), "n4", 0, 0, 1) { Features = [Feature, .. Rings.Levels] });
         Features.Check(next, joined);
     }
 
@@ -70,7 +70,7 @@ public sealed class NodeFeaturesTests : IDisposable
         var peerProgress = new PeerProgressFile(files, "/data", _node.Time);
         peerProgress.Note(Hello(LoneNode.Second, 1, Feature));
         peerProgress.Save();
-        Assert.Equal(Feature, Assert.Single(new PeerProgressFile(files, "/data", _node.Time).Of(LoneNode.Second)!.Features));
+        Assert.Contains(Feature, new PeerProgressFile(files, "/data", _node.Time).Of(LoneNode.Second)!.Features);
     }
 
     [Fact]
@@ -93,6 +93,7 @@ public sealed class NodeFeaturesTests : IDisposable
         Said(LoneNode.Third, 2, NodeFeature.ProtectedAkkaPort);
         Assert.Null(Features.ObstacleTo(_node.Document, enforced));
 
+        Features.Note(Hello(new ReplicaId(4), 1));
         var joined = RingChange.Apply(enforced, [new JoinEdit(Rings.CardOf(4))]);
         Assert.Contains("have not reported one: n4.", Features.ObstacleTo(enforced, joined), StringComparison.Ordinal);
 
@@ -147,5 +148,5 @@ public sealed class NodeFeaturesTests : IDisposable
         _node.Parts.Peers.Progress.Note(Hello(member, starts, features));
 
     private static LaneHello Hello(ReplicaId member, ulong starts, params NodeFeature[] features) =>
-        new(Guid.Empty, member, "", 1, 1, starts) { Features = [.. features] };
+        new(Guid.Empty, member, "", 1, 1, starts) { Features = [.. features.Union(Rings.Levels)] };
 }

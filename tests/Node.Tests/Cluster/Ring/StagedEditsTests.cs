@@ -31,6 +31,7 @@ public sealed class StagedEditsTests
         var three = RingChange.Apply(four, [new LeaveEdit("n3")]);
         Assert.Throws<RingChangeException>(() => StagedEdits.Plan(three, staged.All));
 
+        features.Note(new LaneHello(four.ClusterId, new ReplicaId(5), "n5", 0, 0, 1) { Features = Rings.Levels });
         staged.Add(three, JoinOf(5), features);
 
         var owners = StagedEdits.Plan(three, staged.All).Shares.Where(share => share.After > 0);

@@ -40,7 +40,7 @@ public sealed class RestoreRingTests
             Indexes = [new(1, "new", [.. "a/1"u8], path), new(2, "own", [.. "a/2"u8], path), new(3, "z", [], path)],
         };
         var own = new FieldIndex(1, "own", [.. "b/"u8], path);
-        var target = Ring().Needing(NodeFeature.Version050) with { Indexes = [own] };
+        var target = Ring() with { Indexes = [own] };
 
         var next = RestoreRing.Of(target, Request(RingCodec.Decode(RingCodec.Encode(source)), prefix: "a/"), Now, minimumToken: 1);
 
@@ -51,7 +51,7 @@ public sealed class RestoreRingTests
     public void Restore_should_declare_the_feeds_within_its_prefix_and_keep_those_of_the_cluster()
     {
         var source = Ring() with { Feeds = [FeedOf("a/new/", hours: 2), FeedOf("a/own/", hours: 2), FeedOf("other/", hours: 2)] };
-        var target = Ring().Needing(NodeFeature.Version040).Needing(NodeFeature.Version050) with { Feeds = [FeedOf("a/own/", hours: 1)] };
+        var target = Ring() with { Feeds = [FeedOf("a/own/", hours: 1)] };
 
         var next = RestoreRing.Of(target, Request(source, prefix: "a/"), Now, minimumToken: 1);
 

@@ -11,7 +11,7 @@ public sealed class StrayMarksTests
     private static readonly ReplicaId D = new(4);
     private static readonly ReplicaId E = new(5);
 
-    private static readonly RingDocument Stable = Rings.Of(A, new ReplicaId(2), C, D, E).Needing(NodeFeature.Version050) with
+    private static readonly RingDocument Stable = Rings.Of(A, new ReplicaId(2), C, D, E) with
     {
         Epoch = 5,
         Partitions = [new Partition([0, 1, 2], ChangedInEpoch: 1)],

@@ -39,14 +39,17 @@ public sealed class JournalRestoreTests(ITestOutputHelper output)
         output, Name, DefaultSeeds, (seed, _) => new RestoreRun(seed, holdsDeletions: true) { IsLocal = true }.Run(), "Shortened");
 
     [Fact]
+    [Trait("Kind", "PlantedBug")]
     public void Restore_that_relies_on_the_hold_of_a_local_backup_should_be_found() => Seeds.Find(
         output, "local hold", (1, 300), seed => new RestoreRun(seed, holdsDeletions: true) { IsLocal = true, TrustsLocalHold = true }.Run());
 
     [Fact]
+    [Trait("Kind", "PlantedBug")]
     public void Export_that_omits_late_deletions_should_be_found() => Seeds.Find(
-        output, "no late heads", (7, 60), seed => new RestoreRun(seed, holdsDeletions: false) { IsExport = true, ForgetsLateHeads = true }.Run());
+        output, "no late heads", (1, 60), seed => new RestoreRun(seed, holdsDeletions: false) { IsExport = true, ForgetsLateHeads = true }.Run());
 
     [Fact]
+    [Trait("Kind", "PlantedBug")]
     public void Backup_that_does_not_hold_deletions_should_be_found() =>
         Seeds.Find(output, "no hold", (1, 30), seed => new RestoreRun(seed, holdsDeletions: true) { ForgetsHold = true }.Run());
 }

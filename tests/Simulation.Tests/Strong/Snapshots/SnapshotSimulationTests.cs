@@ -20,6 +20,7 @@ public sealed class SnapshotSimulationTests(ITestOutputHelper output)
     [InlineData(SnapshotBug.SecondLookIsOnlyLocal)]
     [InlineData(SnapshotBug.FirstLookIsOnlyLocal)]
     [InlineData(SnapshotBug.NoBarrierBetweenLooks)]
+    [Trait("Kind", "PlantedBug")]
     public void Planted_bug_should_be_found(SnapshotBug bug) =>
         Seeds.Find(output, bug.ToString(), (1, DefaultSeeds), seed => SnapshotRun.Run(seed, bug));
 }
