@@ -83,6 +83,7 @@ public sealed partial class PublicSurfaceTests
     [InlineData(ReleasedBuild.Fourth)]
     [InlineData(ReleasedBuild.Fifth)]
     [InlineData(ReleasedBuild.Sixth)]
+    [InlineData(ReleasedBuild.Seventh)]
     [Soak("upgrades")]
     public async Task Public_api_of_each_release_should_still_exist(string release)
     {

@@ -48,6 +48,8 @@ public sealed class ReleasedBackupTests
     [InlineData("5ec2adf9", true)]
     [InlineData("5b5f64d9", false)]
     [InlineData("5b5f64d9", true)]
+    [InlineData("c5c9e561", false)]
+    [InlineData("c5c9e561", true)]
     public async Task Encrypted_backup_should_restore_collections_and_transactions(string release, bool isIncremental)
     {
         using var folder = new Cli.Tests.TemporaryFolder();
@@ -77,6 +79,25 @@ public sealed class ReleasedBackupTests
             Assert.Equal(members, (await redis.StreamRangeAsync($"{name}:stream")).Select(entry => entry["f"]));
             Assert.Equal(1, await redis.StreamAcknowledgeAsync($"{name}:stream", "workers", "1-1"));
         }
+
+        if (release == "c5c9e561") await CheckDataOfVersion050Async(cluster.Client, isIncremental);
+    }
+
+    private static async Task CheckDataOfVersion050Async(IAkkaKvClient kv, bool isIncremental)
+    {
+        foreach (var prefix in (string[])["merged", "strong"])
+        {
+            await kv.IncrementAsync($"{prefix}/counter");
+            Assert.Equal(isIncremental ? 43 : 41, await kv.GetCounterAsync($"{prefix}/counter"));
+            Assert.Equal(isIncremental ? "a c" : "a b", string.Join(' ', (await kv.GetSetAsync($"{prefix}/set")).Order()));
+            var fields = (await kv.GetMapAsync<int>($"{prefix}/map")).Select(field => $"{field.Key}={field.Value}");
+            Assert.Equal(isIncremental ? "apple=4" : "apple=3 pear=1", string.Join(' ', fields.Order()));
+        }
+
+        var declarations = new AkkaKvDeclarations().Feed("item/", TimeSpan.FromDays(365)).Index("by-v", "item/", "$.v");
+        await kv.DeclareAsync(declarations, new AkkaKvDeclarationOptions { CheckOnly = true });
+        var matches = await kv.QueryAsync<object>("by-v", 10).Select(entry => entry.Key).ToListAsync();
+        Assert.Equal(["item/a", isIncremental ? "item/c" : "item/b"], matches);
     }
 
     /// <summary>The rows in the notation of <see cref="InProcessCluster.RowsAsync"/>, which decodes values as Latin-1.</summary>

@@ -26,9 +26,12 @@ internal static class ReleasedBuild
     /// <summary>The release that added sibling deltas, stored digests, local backups and clients that stay in their data center.</summary>
     public const string Sixth = "5b5f64d913d1fdcbaaa43cee8a0aea2dbf6abd9d";
 
-    public const string Latest = Sixth;
+    /// <summary>The release that added counters, sets and maps, feeds, indexes and local purges. It is the first for .NET 11.</summary>
+    public const string Seventh = "c5c9e561b7dc1414e6f9e8d572293f19ebadcaee";
 
-    public static readonly string[] All = [First, Second, Third, Fourth, Fifth, Sixth];
+    public const string Latest = Seventh;
+
+    public static readonly string[] All = [First, Second, Third, Fourth, Fifth, Sixth, Seventh];
 
     private static readonly ConcurrentDictionary<string, Lazy<Task<string>>> Folders = new();
 
@@ -56,15 +59,17 @@ internal static class ReleasedBuild
             var archive = Path.Combine(work, "source.tar");
             await Command.RunAsync(Command.Repository, "git", "-c", "core.autocrlf=false", "archive", "--output", archive, commit);
             await TarFile.ExtractToDirectoryAsync(archive, source, overwriteFiles: false);
-            // The releases target .NET 10. The current SDK builds them, and they run on a later runtime if theirs is not installed.
+            // The current SDK builds every release, which runs on a later runtime if its own is not installed.
             File.Copy(Path.Combine(Command.Repository, "global.json"), Path.Combine(source, "global.json"), overwrite: true);
             string[] projects = commit == First ? ["Cli"] : ["Testing", "DistributedLock", "Cli"];
+            var isForNet10 = Array.IndexOf(All, commit) < Array.IndexOf(All, Seventh);
+            var (framework, language) = isForNet10 ? ("net10.0", "14") : ("net11.0", "latest");
             foreach (var project in projects)
             {
                 await Command.RunAsync(
-                    source, "dotnet", "build", Path.Combine("src", project), "-c", "Release", "-f", "net10.0", "-o", output, "-nologo", "-v", "quiet",
+                    source, "dotnet", "build", Path.Combine("src", project), "-c", "Release", "-f", framework, "-o", output, "-nologo", "-v", "quiet",
                     "-p:RunAnalyzers=false", "-p:TreatWarningsAsErrors=false", "-p:CopyLocalLockFileAssemblies=true", "-nodeReuse:false",
-                    "-p:LangVersion=14", "-p:RollForward=Major");
+                    $"-p:LangVersion={language}", "-p:RollForward=Major");
             }
 
             Directory.Move(output, built);

@@ -1,5 +1,4 @@
 using System.Reflection;
-using System.Runtime.Loader;
 using System.Text;
 
 namespace AkkaKv.Cluster.Tests;
@@ -33,11 +32,4 @@ internal sealed class ReleasedClient : IAsyncDisposable
     }
 
     public async ValueTask DisposeAsync() => await ((IAsyncDisposable)_client).DisposeAsync();
-
-    /// <summary>Loads assemblies from the release's folder in preference to the current build. All others come from the runtime.</summary>
-    private sealed class ReleasedAssemblies(string folder) : AssemblyLoadContext("the release")
-    {
-        protected override Assembly? Load(AssemblyName name) =>
-            Path.Combine(folder, $"{name.Name}.dll") is var file && File.Exists(file) ? LoadFromAssemblyPath(file) : null;
-    }
 }

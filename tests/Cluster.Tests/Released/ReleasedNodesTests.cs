@@ -23,28 +23,39 @@ public sealed class ReleasedNodesTests
     [InlineData(ReleasedBuild.Third)]
     [InlineData(ReleasedBuild.Fourth)]
     [InlineData(ReleasedBuild.Fifth)]
+    [InlineData(ReleasedBuild.Sixth)]
     public Task Nodes_data_and_clients_of_earlier_releases_should_work_with_new_ones(string release) => UpgradeAsync(release);
 
     [ReleaseTheory]
-    [InlineData(ReleasedBuild.Fourth, false)]
-    [InlineData(ReleasedBuild.Fifth, false)]
-    [InlineData(ReleasedBuild.Sixth, false)]
-    public async Task New_cluster_should_start_finalized_only_if_all_nodes_have_the_latest_upgrade_level(string release, bool isFinalized)
+    [InlineData(ReleasedBuild.Fourth)]
+    [InlineData(ReleasedBuild.Fifth)]
+    [InlineData(ReleasedBuild.Sixth)]
+    [InlineData(ReleasedBuild.Seventh)]
+    public async Task New_cluster_with_a_released_node_should_not_start_finalized(string release)
     {
         await using var cluster = await ProcessCluster.StartReleasedAsync(release, "akkakv.cluster.partitions = 16", upgraded: 2);
         await cluster.UntilReadyAsync(0, 1, 2);
 
         var status = await Cli.Tests.CliRun.Of("status", "--json", "--timeout", "90s", "--server", cluster.AddressOf(0).ToString());
 
-        Assert.Equal(isFinalized, status.Json.GetProperty("upgrade").GetProperty("finalized").GetBoolean());
+        Assert.False(status.Json.GetProperty("upgrade").GetProperty("finalized").GetBoolean());
     }
+
+    /// <summary>The upgrade level of a release's new clusters; null if the release has no levels.</summary>
+    private static Protocol.NodeFeature? LevelOf(string release) => release switch
+    {
+        ReleasedBuild.Fifth => Protocol.NodeFeature.Version030,
+        ReleasedBuild.Sixth => Protocol.NodeFeature.Version040,
+        ReleasedBuild.Seventh => Protocol.NodeFeature.Version050,
+        _ => null,
+    };
 
     private static async Task UpgradeAsync(string release)
     {
         await using var cluster = await ProcessCluster.StartReleasedAsync(release, "akkakv.cluster.partitions = 32");
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(20) };
         var isBeforeUsersAndWatches = release is ReleasedBuild.First or ReleasedBuild.Second;
-        var hasUpgradeLevel = release is ReleasedBuild.Fifth or ReleasedBuild.Sixth;
+        var level = LevelOf(release);
         var written = new Dictionary<string, string>();
         await WriteEverywhereAsync("released");
         await PutAsync("kv/siblings?value=one", await ContextOfAsync("released-0"), HttpStatusCode.BadRequest);
@@ -92,8 +103,9 @@ public sealed class ReleasedNodesTests
         await WriteEverywhereAsync("moved-by-released");
         await VerifyKeysAsync();
         await FinalizationShouldFailAsync(node: 0, "n2 runs an earlier release");
-        Assert.Contains("akkakv cluster finalize", (await RunAsync(0, "update", "visits", "--add", "1")).Error, StringComparison.Ordinal);
-        if (!hasUpgradeLevel) await FinalizationShouldFailAsync(node: 2, "runs an earlier release");
+        if (IsWaiting(Node.GatedFeature.MergeableValues))
+            Assert.Contains("akkakv cluster finalize", (await RunAsync(0, "update", "visits", "--add", "1")).Error, StringComparison.Ordinal);
+        if (level is null) await FinalizationShouldFailAsync(node: 2, "runs an earlier release");
 
         await cluster.UpgradeAsync(2);
         await cluster.UntilReadyAsync(0, 1, 2);
@@ -112,6 +124,8 @@ public sealed class ReleasedNodesTests
         await FinalizationShouldRuleOutARollbackAsync();
         await ReleasedClientShouldReadACounterAsync();
         await EnforcedAccessShouldFailClearlyAsync();
+
+        bool IsWaiting(Node.GatedFeature feature) => level is null || feature.Level > level;
 
         Task<Cli.Tests.CliRun> RunAsync(int node, params string[] arguments) =>
             Cli.Tests.CliRun.Of([.. arguments, "--timeout", "90s", "--server", cluster.AddressOf(node).ToString()]);
@@ -145,13 +159,11 @@ public sealed class ReleasedNodesTests
 
         async Task FinalizationShouldRuleOutARollbackAsync()
         {
-            var waiting = release switch
-            {
-                ReleasedBuild.Sixth => Node.GatedFeature.MergeableValues,
-                ReleasedBuild.Fifth => Node.GatedFeature.SiblingDeltas,
-                _ => Node.GatedFeature.CertificateRevocation,
-            };
-            Assert.Contains($"Waiting: {waiting.Description}", (await RunAsync(0, "status")).Text, StringComparison.Ordinal);
+            var upgrade = (await RunAsync(0, "status", "--json")).Json.GetProperty("upgrade");
+            Assert.False(upgrade.GetProperty("finalized").GetBoolean());
+            Assert.Equal(
+                Node.GatedFeature.All.Where(IsWaiting).Select(feature => feature.Name),
+                upgrade.GetProperty("waiting").EnumerateArray().Select(feature => feature.GetProperty("name").GetString()));
             await Eventually.HoldsAsync(
                 Limit, async () => (await RunAsync(2, "cluster", "finalize")).ExitCode == Cli.ExitCode.Success, "the upgrade is finalized");
             await UpgradeShouldBeFinalizedAsync(node: 2);
@@ -162,7 +174,8 @@ public sealed class ReleasedNodesTests
             await cluster.UseReleaseAsync(2, release);
             cluster.Begin(2);
             Assert.NotEqual(0, await cluster[2].WaitForExitAsync(Limit));
-            Assert.Matches("102, (which this release does not support|a feature that this release does not know)", cluster[2].Log);
+            var latest = (int)Node.UpgradeLevel.Latest.Feature;
+            Assert.Matches($"{latest}, (which this release does not support|a feature that this release does not know)", cluster[2].Log);
             cluster.UseCurrentBuild(2);
             await cluster.StartAsync(2);
             await cluster.UntilReadyAsync(0, 1, 2);

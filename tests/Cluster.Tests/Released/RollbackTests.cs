@@ -31,8 +31,10 @@ public sealed class RollbackTests
     [ReleaseFact]
     public Task Latest_release_should_serve_everything_that_new_nodes_wrote() => RollBackAsync(ReleasedBuild.Latest);
 
-    [ReleaseFact]
-    public Task Release_with_an_earlier_upgrade_level_should_serve_everything_that_new_nodes_wrote() => RollBackAsync(ReleasedBuild.Fifth);
+    [ReleaseTheory]
+    [InlineData(ReleasedBuild.Fifth)]
+    [InlineData(ReleasedBuild.Sixth)]
+    public Task Release_with_an_earlier_upgrade_level_should_serve_everything_that_new_nodes_wrote(string release) => RollBackAsync(release);
 
     [ReleaseFact]
     public Task Release_without_finalization_should_serve_everything_that_new_nodes_wrote() => RollBackAsync(ReleasedBuild.Fourth);

@@ -1,7 +1,4 @@
-using System.Formats.Tar;
-using System.IO.Compression;
 using System.Net;
-using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Text;
 using Akka.Actor;
@@ -51,10 +48,11 @@ public sealed class GoldenDirectoryTests
     [InlineData("3e71c1e7")]
     [InlineData("f65ed3a4")]
     [InlineData("6695e422")]
+    [InlineData("c5c9e561")]
     public async Task Node_should_serve_everything_in_the_directory(string commit)
     {
         using var directory = new TempDirectory();
-        Extract(commit, directory.Path);
+        GoldenArchive.Extract($"node-{commit}", directory.Path);
         var port = LoopbackPorts.Reserve();
         await using var node = new TestNode("n1", directory.Path, port, [port], Settings);
         await node.StartAndServeAsync();
@@ -182,6 +180,9 @@ public sealed class GoldenDirectoryTests
             case "6695e422":
                 await CheckExpiryIndexAsync(node);
                 break;
+            case "c5c9e561":
+                await CheckDataOfVersion050Async(kv, node);
+                break;
             case "65b98f7":
                 // A restore of the prefix user/1 has succeeded since this one was interrupted.
                 var restore = (await node.Http.GetAsync("/cluster/restore")).Json;
@@ -211,6 +212,25 @@ public sealed class GoldenDirectoryTests
         await CheckTransferAsync(kv);
     }
 
+    private static async Task CheckDataOfVersion050Async(IAkkaKvClient kv, TestNode node)
+    {
+        var ring = node.Running.Parts.Context.Ring!.Document;
+        Assert.Equal("0.5.0", UpgradeLevel.Of(ring)?.Version);
+        Assert.Equal(TimeSpan.FromDays(365), Assert.Single(ring.Feeds).Retention);
+        await CheckSiblingsAsync(kv);
+        await CheckCollectionsAsync(node, "small", 1);
+        await CheckCollectionsAsync(node, "paged", 800);
+        await CheckTransferAsync(kv);
+        Assert.Equal(["item/a", "item/c"], await kv.QueryAsync<object>("by-v", 10).Select(entry => entry.Key).ToListAsync());
+        foreach (var prefix in (string[])["merged", "strong"])
+        {
+            await kv.IncrementAsync($"{prefix}/counter");
+            Assert.Equal(43, await kv.GetCounterAsync($"{prefix}/counter"));
+            Assert.Equal(["a", "c"], (await kv.GetSetAsync($"{prefix}/set")).Order());
+            Assert.Equal(KeyValuePair.Create("apple", 4), Assert.Single(await kv.GetMapAsync<int>($"{prefix}/map")));
+        }
+    }
+
     /// <summary>A former member updated the diverged keys during a partition. The busy counter's updates are in the commit log.</summary>
     private static async Task CheckMergeableValuesAsync(TestNode node)
     {
@@ -236,7 +256,7 @@ public sealed class GoldenDirectoryTests
     {
         const string Token = "AwXt_sTLgXpBAgHpi6SsrjScnvPZBgAAAQAEBQAAAAAAAADI1gt1";
         using var copy = new TempDirectory();
-        Extract(commit, copy.Path);
+        GoldenArchive.Extract($"node-{commit}", copy.Path);
         await using var store = LsmStore.Open(copy["store-0"], new StorageOptions(), LocalFileSystem.Instance, TimeProvider.System);
         var (log, self, ring) = (new ChangeStore([store]), node.Running.Parts.Context.Self, node.Running.Parts.Context.Ring!.Document);
         var prefix = new KeyFilter("fed/"u8.ToArray(), IsPrefix: true);
@@ -527,13 +547,6 @@ public sealed class GoldenDirectoryTests
         var remaining = Assert.Single(events);
         Assert.Equal((4, "plum"), (remaining.SequenceNr, remaining.Event));
         Assert.True(((Sequence)remaining.Offset).Value > 1_000_000_000_000_000, "The restore has advanced the index.");
-    }
-
-    private static void Extract(string commit, string target, [CallerFilePath] string source = "")
-    {
-        var archive = Path.Combine(Path.GetDirectoryName(source)!, "..", "..", "testdata", $"node-{commit}.tar.gz");
-        using var stream = new GZipStream(File.OpenRead(archive), CompressionMode.Decompress);
-        TarFile.ExtractToDirectory(stream, target, overwriteFiles: false);
     }
 
     public sealed record ItemAdded(string Item);
