@@ -241,6 +241,9 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
     {
         _rows.TryGetValue(new MemoryRow(update.Key), out var row);
         var held = LiveRevisionOf(row) == 0 ? null : Found(row!).Versions[0];
+        if (held is null && update.OnlyRemoves) return Protocol.Updated.WithoutValue(update, ContextOfMissingKey(update));
+        if (LeaseOf(row) is not null) return new UnfitValue(UnfitValueReason.WrongType);
+        var timeToLive = update.KeepsExpiry && held is not null ? null : update.TimeToLive;
         var (json, failure) = MergeableJson.Apply(
             held is null ? null : (held.Value, held.ContentType), update, RequestLimits.DefaultValueBytes);
         if (failure is not null) return failure;
@@ -248,8 +251,8 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
         {
             WriteId = update.WriteId,
             ContentType = update.Type.ContentType(),
-            TimeToLive = update.TimeToLive ?? held?.TimeToLive,
-            ExpiresAtUnixMilliseconds = update.TimeToLive is null ? held?.ExpiresAtUnixMilliseconds : null,
+            TimeToLive = timeToLive ?? held?.TimeToLive,
+            ExpiresAtUnixMilliseconds = timeToLive is null ? held?.ExpiresAtUnixMilliseconds : null,
         });
         return reply is Written ? Updated(RowOf(update.Key)) : reply;
     }
@@ -260,27 +263,26 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
         _rows.TryGetValue(new MemoryRow(update.Key), out var row);
         var held = row?.Record;
         var written = NextSibling(update, held);
+        var now = cluster.Time.GetUtcNow().ToUnixTimeMilliseconds();
         var outcome = new MergeableWrite
         {
             Update = update with { WriteId = written.WriteId },
             Dot = written.Dot,
             Timestamp = written.Timestamp,
-            Now = cluster.Time.GetUtcNow().ToUnixTimeMilliseconds(),
+            Now = now,
             ValueBytesLimit = RequestLimits.DefaultValueBytes,
             Context = context?.Vector,
+
+            // Write IDs have the time of the system clock, which cannot be compared with that of another.
+            ForgottenUpTo = cluster.Time == TimeProvider.System ? UpdateHistory.ForgottenIn(held, update.Type, now) : 0,
         }.Apply(held);
         if (outcome.Failure is { } failure) return failure;
 
-        written = written with
-        {
-            Value = outcome.State,
-            ContentType = update.Type.ContentType(),
-            ExpiresAtUnixMilliseconds = outcome.ExpiresAtUnixMilliseconds,
-        };
+        written = outcome.ApplyTo(written with { ContentType = update.Type.ContentType() });
         row ??= RowOf(update.Key);
         row.Record = Record.Supersede(held, held?.Vector ?? VersionVector.Empty, default, written);
         WakeWatches();
-        return Updated(row);
+        return written.IsDeletedAt(cluster.Time.GetUtcNow()) ? Protocol.Updated.WithoutValue(update, ContextOf(row)) : Updated(row);
     }
 
     private Updated Updated(MemoryRow row)
@@ -323,6 +325,8 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
         if (held?.Knows(written) != true && Violated(request.Condition, row) is { } violation) return violation;
         var policy = cluster.Declarations.PolicyOf(request.Key);
         var past = PastOf(request, policy, context, held);
+        if (put is null && held is not null)
+            written = UpdateHistory.Keep(written, held, past, cluster.Time.GetUtcNow().ToUnixTimeMilliseconds());
         var record = held?.Knows(written) == true ? held : Record.Supersede(held, past, context?.OwnDot ?? default, written);
         if (record.Siblings.Length > Record.MaximumSiblings) return new TooManySiblings(held!.Siblings.Length);
         row ??= RowOf(request.Key);

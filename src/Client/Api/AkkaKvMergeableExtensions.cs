@@ -5,14 +5,15 @@ namespace AkkaKv;
 
 /// <summary>Counters, sets and maps whose concurrent changes the cluster merges. A change is as available as a put.</summary>
 /// <remarks>
-/// A change creates a missing key, and keeps the key's expiry unless its options have a TTL. <see cref="AkkaKvWriteOptions.IfMatch"/> is
-/// not supported. To get the new value in the same request, pass a <see cref="MergeableUpdate"/> to <see cref="IAkkaKvClient.SendAsync"/>.
+/// A change creates a missing key, unless it only removes. It keeps the key's expiry, unless its options have a TTL, which then starts
+/// again. <see cref="AkkaKvWriteOptions.IfMatch"/> is not supported. To get the new value in the same request, pass a
+/// <see cref="MergeableUpdate"/> to <see cref="IAkkaKvClient.SendAsync"/>.
 /// </remarks>
 public static class AkkaKvMergeableExtensions
 {
     extension(IAkkaKvClient client)
     {
-        /// <summary>Adds an amount, which may be negative, to a counter. Concurrent additions all count.</summary>
+        /// <summary>Adds an amount, which may be negative, to a counter or any stored integer. Concurrent additions all count.</summary>
         /// <exception cref="AkkaKvRequestException">Nothing was added, or the outcome is unknown.</exception>
         public Task IncrementAsync(string key, long by = 1, CancellationToken cancellationToken = default) =>
             client.IncrementAsync(key, by, null, cancellationToken);
@@ -22,8 +23,20 @@ public static class AkkaKvMergeableExtensions
         public async Task IncrementAsync(string key, long by, AkkaKvWriteOptions? options, CancellationToken cancellationToken = default) =>
             await ApplyAsync(client, new UpdateCounter(KeyText.ToBytes(key), by), options, cancellationToken).ConfigureAwait(false);
 
-        /// <summary>Returns the value of a counter; 0 if the key has no value.</summary>
-        /// <exception cref="AkkaKvRequestException">The key could not be read, or is not a mergeable counter.</exception>
+        /// <summary>Adds to a counter that expires a fixed time after its creation, like that of <c>AddAsync</c>.</summary>
+        /// <param name="key">The key.</param>
+        /// <param name="by">The amount to add; may be negative.</param>
+        /// <param name="timeToLive">How long a new counter lives. An existing counter keeps its expiry.</param>
+        /// <param name="cancellationToken">Stops the wait, not the request.</param>
+        /// <exception cref="AkkaKvRequestException">Nothing was added, or the outcome is unknown.</exception>
+        public async Task IncrementAsync(string key, long by, TimeSpan timeToLive, CancellationToken cancellationToken = default)
+        {
+            var update = new UpdateCounter(KeyText.ToBytes(key), by) { KeepsExpiry = true };
+            await ApplyAsync(client, update, new AkkaKvWriteOptions { TimeToLive = timeToLive }, cancellationToken).ConfigureAwait(false);
+        }
+
+        /// <summary>Returns the value of a counter or any stored integer; 0 if the key has no value.</summary>
+        /// <exception cref="AkkaKvRequestException">The key could not be read, or does not hold an integer.</exception>
         public Task<long> GetCounterAsync(string key, CancellationToken cancellationToken = default) =>
             client.GetCounterAsync(key, null, cancellationToken);
 

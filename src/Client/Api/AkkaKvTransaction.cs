@@ -43,7 +43,7 @@ public sealed class AkkaKvTransaction
         _buffer.Write(new Put(KeyText.ToBytes(key), bytes.ToArray()) { ContentType = contentType, TimeToLive = timeToLive });
     }
 
-    /// <summary>Reads a key and changes its value. The key keeps its expiry, and a Redis hash remains a hash.</summary>
+    /// <summary>Reads a key and changes its value. The key keeps its expiry, and a counter, set, map or Redis hash its type.</summary>
     /// <param name="key">The key.</param>
     /// <param name="change">Computes the new value from the current one, or from the default if there is none.</param>
     /// <param name="timeToLive">Replaces the expiry; null to keep it.</param>
@@ -85,6 +85,8 @@ public sealed class AkkaKvTransaction
     /// <summary>Strings and bytes have no content type of their own, so they keep the key's.</summary>
     private Put WithValue<T>(Put current, T value)
     {
+        if (MergeableTypes.Of(current.ContentType) is { } type)
+            return current with { Value = MergeableValues.Encode(_options.Serializer, KeyText.Of(current.Key), type, value) };
         if (HashValue.IsHash(current.ContentType))
             return current with { Value = ValueCodec.EncodeHash(_options.Serializer, value, current.Value).ToArray() };
         var (bytes, contentType) = ValueCodec.Encode(_options.Serializer, value);

@@ -17,14 +17,18 @@ internal static class MergeableValues
         return new MapField(name, json.WrittenMemory);
     }
 
+    /// <summary>Any plain integer is a counter, unless a concurrent value differs from it.</summary>
     public static long Counter(string key, ClientReply read)
     {
-        using var json = Parse(key, read, MergeableType.Counter);
-        if (json is null) return 0;
-        if (json.RootElement.TryGetInt64(out var value)) return value;
+        if (read is not Found found) return 0;
+        var values = found.Versions.Where(version => !version.IsDeleted).ToList();
+        var counter = values.Find(version => version.ContentType == MergeableContentTypes.Counter);
+        var numbers = (counter is null ? values : [counter]).Select(version => NumberText.Parse(version.Value.Span)).Distinct().ToList();
+        if (numbers is [{ } number]) return number;
+        if (counter is null || !MergeableJson.TryParseNumber(counter.Value.Span, out _)) throw Mismatch(key, found, MergeableType.Counter);
         throw new AkkaKvException(new UnfitValue(UnfitValueReason.Overflow), key)
         {
-            Detail = "Concurrent additions have taken the counter beyond 64 bits. Read it with GetAsync<decimal>.",
+            Detail = "Concurrent additions have taken the counter beyond 64 bits. Read it with GetValueAsync<decimal>.",
         };
     }
 
@@ -46,6 +50,17 @@ internal static class MergeableValues
         return fields;
     }
 
+    /// <summary>Encodes the new value of a strong counter, set or map, so that it remains one.</summary>
+    /// <exception cref="AkkaKvException">The value does not have that type.</exception>
+    public static byte[] Encode<T>(AkkaKvSerializer serializer, string key, MergeableType type, T value)
+    {
+        var (json, _) = ValueCodec.Encode(ValueCodec.JsonOf(serializer), value);
+        if (MergeableJson.TryParse(type, json, default, default) is { } state) return MergeableJson.Render(state);
+        var reason = $"The key holds a value of type {type.ContentType()}, but the JSON of the new {typeof(T)} is not valid for that type. "
+            + "A counter is an integer, a set is an array of strings, and a map is an object. To change the type, use Put.";
+        throw new AkkaKvException(new BadRequest(reason), key);
+    }
+
     /// <summary>Keeps a read-modify-write from replacing a counter, set or map with a plain value.</summary>
     /// <exception cref="AkkaKvException">The key that was read holds one.</exception>
     public static void RejectReplacement(string key, ClientReply read)
@@ -63,12 +78,11 @@ internal static class MergeableValues
         if (read is not Found found) return null;
         var value = found.Versions.Where(version => !version.IsDeleted && version.ContentType == type.ContentType())
             .MaxBy(version => version.WrittenAt);
-        if (value is not null) return JsonDocument.Parse(value.Value);
-        throw new AkkaKvException(new UnfitValue(UnfitValueReason.WrongType), key)
-        {
-            Detail = $"The value does not have the content type {type.ContentType()}. Read it with GetAsync, as the type that was stored.",
-        };
+        return value is null ? throw Mismatch(key, found, type) : JsonDocument.Parse(value.Value);
     }
+
+    private static AkkaKvException Mismatch(string key, Found found, MergeableType type) =>
+        new(type.MismatchWith([.. found.Versions.Where(version => !version.IsDeleted).Select(version => version.ContentType)]), key);
 
     private static T ValueOf<T>(AkkaKvSerializer serializer, string key, JsonProperty field)
     {

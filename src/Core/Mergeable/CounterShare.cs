@@ -74,6 +74,20 @@ internal sealed record CounterShare(VersionActor Actor, ulong First, CounterRun[
             Array.Exists(shares, share => share.Actor == heir.Actor && share.First <= heir.Counter && heir.Counter <= share.InheritedUpTo);
     }
 
+    /// <summary>Joins the shares of one actor from two generations.</summary>
+    public static CounterShare Join(CounterShare earlier, CounterShare later)
+    {
+        if (later.After(earlier.Last) is not { } rest) return earlier;
+        if (rest.FinalUpTo > 0) earlier = earlier.FinalizeBelow(rest.First);
+        CounterRun[] gap = rest.First > earlier.Last + 1 ? [new CounterRun(rest.First - 1, 0, IsUniform: true)] : [];
+        return new CounterShare(earlier.Actor, earlier.First, [.. earlier.Runs, .. gap, .. rest.Runs])
+        {
+            Canceled = [.. earlier.Canceled, .. rest.Canceled],
+            FinalUpTo = Math.Max(earlier.FinalUpTo, rest.FinalUpTo),
+            InheritedUpTo = Math.Max(earlier.InheritedUpTo, rest.InheritedUpTo),
+        };
+    }
+
     public bool CanCancel(ulong counter) => counter >= First && counter > FinalUpTo && counter <= Last;
 
     /// <summary>Appends an addition.</summary>

@@ -1,7 +1,7 @@
 namespace AkkaKv.Protocol;
 
 /// <summary>Finds the updates of a record that were applied under several dots, by replicas that had not seen each other.</summary>
-/// <remarks>A delete drops the <see cref="RecentWrites"/> of a value, but <see cref="UpdateMarks"/> name the retries.</remarks>
+/// <remarks>A put drops the <see cref="RecentWrites"/> of a value, but <see cref="UpdateMarks"/> name the retries.</remarks>
 internal sealed class DuplicateAttempts
 {
     private readonly Dictionary<Dot, Dot[]> _copies = [];

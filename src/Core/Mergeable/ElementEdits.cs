@@ -5,8 +5,6 @@ namespace AkkaKv.Protocol;
 /// <summary>Applies the removals, additions and puts of an update to sorted elements.</summary>
 internal static class ElementEdits
 {
-    private const int ElementsPerName = 8;
-
     /// <summary>The names that an update removes, in UTF-8 and in order.</summary>
     public static ReadOnlyMemory<byte>[] RemovedNames(MergeableUpdate update)
     {
@@ -55,7 +53,7 @@ internal static class ElementEdits
     }
 
     /// <summary>Removes the elements that have one of the names and that the remover has seen.</summary>
-    public static Element[] Remove(Element[] elements, ReadOnlyMemory<byte>[] names, Func<Dot, bool> isSeen)
+    public static Element[] Remove(Element[] elements, ReadOnlyMemory<byte>[] names, Func<Element, bool> isSeen)
     {
         SortedSet<int> removed = [];
         foreach (var name in names)
@@ -64,7 +62,7 @@ internal static class ElementEdits
             var count = Element.Leading(elements.AsSpan(first), name.Span).Length;
             for (var i = first; i < first + count; i++)
             {
-                if (isSeen(elements[i].Dot)) removed.Add(i);
+                if (isSeen(elements[i])) removed.Add(i);
             }
         }
 
@@ -103,15 +101,6 @@ internal static class ElementEdits
         }
 
         rest.CopyTo(result.AsSpan(target));
-        return result;
-    }
-
-    /// <summary>Inserts sorted elements beside the others of their names. If a name has too many, the new one replaces them.</summary>
-    public static Element[] PutBeside(Element[] elements, Element[] written)
-    {
-        var beside = written.ToLookup(element => Element.Named(elements, element.Name.Span).Length < ElementsPerName);
-        Element[] result = [.. Put(elements, [.. beside[false]]), .. beside[true]];
-        Array.Sort(result, Element.Order);
         return result;
     }
 

@@ -97,6 +97,12 @@ internal sealed class Lineage(LineageEntry[] entries)
         var isNeeded = new bool[entries.Length];
         foreach (var element in state.Elements) Mark(element.Dot.Actor, isNeeded);
         foreach (var share in state.Shares) Mark(share.Actor, isNeeded);
+        foreach (var generation in state.Expired)
+        {
+            foreach (var element in generation.Elements) Mark(element.Dot.Actor, isNeeded);
+            foreach (var share in generation.Shares) Mark(share.Actor, isNeeded);
+        }
+
         foreach (var write in state.Writes.Entries) Mark(write.Dot.Actor, isNeeded);
         foreach (var removal in state.PendingRemovals) Mark(removal.Dot.Actor, isNeeded);
         return isNeeded.Contains(false) ? new Lineage([.. entries.Where((_, index) => isNeeded[index])]) : this;

@@ -26,10 +26,8 @@ internal static class MergeableJson
     public static (byte[]? Json, RequestFailure? Failure) Apply(
         (ReadOnlyMemory<byte> Json, string ContentType)? stored, MergeableUpdate update, int valueBytesLimit)
     {
-        var before = new MergeableState(update.Type);
-        if (stored is var (json, contentType))
-            before = contentType == update.Type.ContentType() ? TryParse(update.Type, json, default, default) : null;
-        if (before is null) return (null, new UnfitValue(UnfitValueReason.WrongType));
+        var before = stored is var (json, contentType) ? TryRead(update.Type, json, contentType) : new MergeableState(update.Type);
+        if (before is null) return (null, update.Type.MismatchWith([stored!.Value.ContentType]));
 
         if (update is UpdateCounter counter)
         {
@@ -42,6 +40,9 @@ internal static class MergeableJson
         var tooLarge = MergeableLimits.CheckSize(stored?.Json.Length ?? 0, after.Length, valueBytesLimit);
         return tooLarge is null ? (after, null) : (null, tooLarge);
     }
+
+    /// <summary>The JSON of a value without contents.</summary>
+    public static byte[] Empty(MergeableType type) => Render(new MergeableState(type));
 
     public static byte[] Render(MergeableState state)
     {
@@ -70,6 +71,14 @@ internal static class MergeableJson
         var template = new Element(default, dot, type == MergeableType.Set ? default : timestamp, default);
         var elements = type == MergeableType.Counter ? TryParseCounter(json, template) : TryParseElements(type, json, template);
         return elements is null ? null : new MergeableState(type) { Elements = elements, Lineage = Lineage.Of(dot) };
+    }
+
+    /// <summary>Null unless a value has the type. Any plain integer is a counter.</summary>
+    private static MergeableState? TryRead(MergeableType type, ReadOnlyMemory<byte> value, string contentType)
+    {
+        if (MergeableTypes.Of(contentType) is { } stored) return stored == type ? TryParse(type, value, default, default) : null;
+        if (type != MergeableType.Counter || NumberText.Parse(value.Span) is not { } integer) return null;
+        return TryParse(type, NumberText.ToBytes(integer), default, default);
     }
 
     private static int CountEscaped(ReadOnlySpan<byte> state)

@@ -16,6 +16,12 @@ internal sealed record MergeableState(MergeableType Type)
     /// <summary>In the order of their actors.</summary>
     public CounterShare[] Shares { get; init; } = [];
 
+    /// <summary>When the current <see cref="Generation"/> began, in Unix milliseconds. It is stored only with an expiry.</summary>
+    public long? LiveSince { get; init; }
+
+    /// <summary>The earlier generations that a merge may still need, oldest first.</summary>
+    public Generation[] Expired { get; init; } = [];
+
     public Lineage Lineage { get; init; } = Lineage.Empty;
 
     public RecentWrites Writes { get; init; } = RecentWrites.Empty;
@@ -33,6 +39,13 @@ internal sealed record MergeableState(MergeableType Type)
             return sum;
         }
     }
+
+    /// <summary>Removes, from all generations, the elements that have one of the names and that the remover has seen.</summary>
+    public MergeableState Remove(ReadOnlyMemory<byte>[] names, Func<Element, bool> isSeen) => this with
+    {
+        Elements = ElementEdits.Remove(Elements, names, isSeen),
+        Expired = Array.ConvertAll(Expired, old => old with { Elements = ElementEdits.Remove(old.Elements, names, isSeen) }),
+    };
 }
 
 /// <summary>A removal whose context covers additions that had not arrived when it was applied.</summary>

@@ -10,31 +10,37 @@ internal readonly record struct MergedVersion(Sibling Version, MergeableState? S
 /// <summary>Merges the counters, sets or maps among a record's siblings when the record is read.</summary>
 /// <remarks>
 /// <see cref="Record.Merge"/> keeps them as siblings, so replication, hints and repair need not know about them. A sibling holds either an
-/// encoded <see cref="MergeableState"/> from an update, or JSON from a put, a restore or a formerly strong key.
+/// encoded <see cref="MergeableState"/> from an update, or JSON from a put, a restore or a formerly strong key. A plain integer
+/// beside a counter counts as a counter too.
 /// </remarks>
 internal static class MergeableVersions
 {
     public static bool IsMergeable(Sibling sibling) =>
         MergeableTypes.Of(sibling.ContentType) is not null && sibling is { IsTombstone: false, DroppedValueHash: null };
 
+    /// <summary>True for an encoded state, also one in a tombstone (<see cref="UpdateHistory"/>).</summary>
+    public static bool IsState(Sibling sibling) => MergeableTypes.IsState(sibling.Value.Span, sibling.ContentType);
+
+    /// <summary>True for a plain value that a counter can start from.</summary>
+    public static bool IsInteger(Sibling sibling) =>
+        MergeableTypes.Of(sibling.ContentType) is null && NumberText.Parse(sibling.Value.Span) is not null;
+
     /// <summary>The versions that readers see, with each counter, set or map as JSON.</summary>
-    public static ImmutableArray<Sibling> Render(Record record)
-    {
-        if (record.Siblings is [var only] && !IsState(only)) return record.Siblings;
-        return
-        [
-            // A version without a value comes from a listing that omits values.
-            .. Merge(record).Select(merged => merged.State is null || merged.Version.Value.IsEmpty
-                ? merged.Version
-                : merged.Version with { Value = MergeableJson.Render(merged.State) }),
-        ];
-    }
+    public static ImmutableArray<Sibling> Render(Record record) =>
+        record.Siblings is [{ IsTombstone: false } only] && !IsState(only) ? record.Siblings : [.. Merge(record).Select(Render)];
+
+    /// <summary>One of a record's integers as a counter, with the history of the other siblings.</summary>
+    public static MergedVersion AsCounter(Record record, Sibling integer) =>
+        MergeType(record, [new MergedVersion(integer, CounterOf(integer))]);
 
     /// <summary>The versions that readers see, in the order of their dots.</summary>
     public static List<MergedVersion> Merge(Record record)
     {
         if (record.Siblings is [var only]) return [new MergedVersion(only, StateOf(only))];
         var shown = Shown(record).Select(sibling => new MergedVersion(sibling, StateOf(sibling))).ToList();
+        if (shown.Exists(version => version.State?.Type == MergeableType.Counter))
+            shown = shown.ConvertAll(one => IsInteger(one.Version) ? one with { State = CounterOf(one.Version) } : one);
+
         var merged = shown.Where(version => version.State is not null)
             .GroupBy(version => version.State!.Type, (_, sameType) => MergeType(record, [.. sameType]))
             .ToList();
@@ -51,14 +57,21 @@ internal static class MergeableVersions
         ];
     }
 
-    private static bool IsState(Sibling sibling) => MergeableTypes.IsState(sibling.Value.Span, sibling.ContentType);
+    private static Sibling Render(MergedVersion merged)
+    {
+        if (merged.Version.IsTombstone) return merged.Version with { Value = default, ContentType = "" };
+
+        // A version without a value comes from a listing that omits values.
+        if (merged.State is null || merged.Version.Value.IsEmpty) return merged.Version;
+        return merged.Version with { Value = MergeableJson.Render(merged.State) };
+    }
 
     /// <summary>A state also holds other updates than the one that wrote it, so a retry of that one never hides it.</summary>
     private static List<Sibling> Shown(Record record)
     {
         var plain = RepeatedWrites.Fold(record.Siblings, record.SupersededCopies);
         var deleted = DeleteHorizons.Hidden(record.Siblings, record.SupersededCopies);
-        var shown = record.Siblings.Where(sibling => IsState(sibling) ? !Has(deleted, sibling) : Has(plain, sibling)).ToList();
+        var shown = record.Siblings.Where(one => IsState(one) && !one.IsTombstone ? !Has(deleted, one) : Has(plain, one)).ToList();
         return shown.Count > 0 ? shown : [.. record.Siblings];
 
         static bool Has(ImmutableArray<Sibling> siblings, Sibling wanted) => siblings.Any(sibling => sibling.Dot == wanted.Dot);
@@ -75,46 +88,23 @@ internal static class MergeableVersions
             : MergeableJson.TryParse(type, sibling.Value, sibling.Dot, sibling.Timestamp);
     }
 
+    private static MergeableState CounterOf(Sibling integer)
+    {
+        var json = NumberText.ToBytes(NumberText.Parse(integer.Value.Span)!.Value);
+        return MergeableJson.TryParse(MergeableType.Counter, json, integer.Dot, integer.Timestamp)!;
+    }
+
     private static MergedVersion MergeType(Record record, List<MergedVersion> sameType)
     {
-        var expiresAt = MergedExpiry(sameType);
-        var live = WithoutLapsed(sameType, expiresAt);
-        var nothing = new MergeableState(sameType[0].State!.Type);
-        var branches = record.Siblings
-            .Select(sibling => new Branch(sibling.Past, live.Find(version => version.Version.Dot == sibling.Dot).State ?? nothing))
-            .ToList();
-
-        var latest = live.Select(version => version.Version).MaxBy(version => (version.Timestamp, version.Dot))!;
+        var type = sameType[0].State!.Type;
+        var (state, expiresAt) = GenerationMerge.Of(record, [.. record.Siblings.Select(BranchOf)]);
+        var latest = sameType.Select(version => version.Version).MaxBy(version => (version.Timestamp, version.Dot))!;
         var past = sameType.Aggregate(VersionVector.Empty, (seen, same) => seen.Merge(same.Version.Past.With(same.Version.Dot)));
-        return new MergedVersion(latest with { Past = past, ExpiresAtUnixMilliseconds = expiresAt }, StateMerge.Of(record, branches));
-    }
+        var merged = latest with { Past = past, ContentType = type.ContentType(), ExpiresAtUnixMilliseconds = expiresAt };
+        return new MergedVersion(merged, state);
 
-    /// <summary>The latest expiry. A sibling without one has merely not seen it, unless it was written afterward.</summary>
-    private static long? MergedExpiry(List<MergedVersion> sameType)
-    {
-        var latest = sameType.Max(version => version.Version.ExpiresAtUnixMilliseconds);
-        var isOutlived = sameType.Exists(version =>
-            version.Version.ExpiresAtUnixMilliseconds is null && version.Version.Timestamp.UnixMilliseconds >= latest);
-        return isOutlived ? null : latest;
-    }
-
-    /// <summary>
-    /// Leaves out the siblings that had expired before any longer-lived one was written. They act as deletes. The others last as long as
-    /// the merged value, so that a concurrent update can extend its life.
-    /// </summary>
-    private static List<MergedVersion> WithoutLapsed(List<MergedVersion> sameType, long? expiresAt)
-    {
-        if (expiresAt is null) return sameType.FindAll(version => version.Version.ExpiresAtUnixMilliseconds is null);
-        List<MergedVersion> live = [];
-        var extendedAt = long.MaxValue;
-        foreach (var version in sameType.OrderByDescending(version => version.Version.ExpiresAtUnixMilliseconds ?? expiresAt))
-        {
-            var end = version.Version.ExpiresAtUnixMilliseconds ?? expiresAt;
-            if (end < expiresAt && end <= extendedAt) break;
-            live.Add(version);
-            extendedAt = Math.Min(extendedAt, version.Version.Timestamp.UnixMilliseconds);
-        }
-
-        return live;
+        Branch BranchOf(Sibling sibling) => sameType.Find(version => version.Version.Dot == sibling.Dot).State is { } own
+            ? new Branch(sibling.Past, own) { Generations = [.. own.Expired, Generation.CurrentOf(sibling, own)] }
+            : new Branch(sibling.Past, UpdateHistory.Of(sibling, type));
     }
 }

@@ -7,6 +7,12 @@ namespace AkkaKv.Protocol;
 /// <param name="Stamp">Increases with each write of the writer.</param>
 internal readonly record struct WriteKey(ulong Writer, ulong Stamp)
 {
+    /// <summary>The stamp for January 1, 2020.</summary>
+    private static readonly ulong FirstStamp = HybridTimestamp.Of(1_577_836_800_000).Value;
+
+    /// <summary>True if the stamp is the time of the first attempt, and not a mere sequence number.</summary>
+    public bool HasTime => Stamp >= FirstStamp;
+
     public static WriteKey Of(WriteId id)
     {
         Span<byte> writer = stackalloc byte[16];
@@ -42,12 +48,12 @@ internal sealed record RecentWrites(RecentWrite[] Entries)
     /// <summary>The longest request timeout.</summary>
     public const long HorizonSeconds = 60;
 
-    /// <summary>The stamp for January 1, 2020. Lower numbers in write IDs are not times.</summary>
-    private static readonly ulong FirstStamp = HybridTimestamp.Of(1_577_836_800_000).Value;
+    /// <summary>The least time for which a write is remembered, also after its value was deleted or has expired.</summary>
+    public const long RetentionMilliseconds = 2 * HorizonSeconds * 1000;
 
     public static RecentWrites Empty { get; } = new([]);
 
-    /// <summary>The highest stamp of an entry that has expired or was evicted.</summary>
+    /// <summary>The highest stamp of an update that may have been applied although it has no entry.</summary>
     public ulong ForgottenUpTo { get; init; }
 
     /// <summary>The time of a write since which no outage has been noticed, in Unix seconds; 0 if there is none.</summary>
@@ -81,7 +87,13 @@ internal sealed record RecentWrites(RecentWrite[] Entries)
         return false;
     }
 
-    public bool MayHaveForgotten(WriteKey key) => key.Stamp >= FirstStamp && key.Stamp <= ForgottenUpTo;
+    public bool MayHaveForgotten(WriteKey key) => key.HasTime && key.Stamp <= ForgottenUpTo;
+
+    /// <summary>Notes that updates up to a stamp may have been applied without leaving an entry.</summary>
+    /// <param name="stamp">The stamp.</param>
+    /// <param name="now">Unix time in milliseconds.</param>
+    public RecentWrites Forgetting(ulong stamp, long now) =>
+        stamp <= ForgottenUpTo ? this : this with { ForgottenUpTo = Math.Max(ForgottenUpTo, Plausible(stamp, now / 1000)) };
 
     /// <summary>The time before which a write at this time lets things expire, in Unix seconds.</summary>
     public long ExpiredBefore(long now, bool isSettled) => IsCheckpointDue(now, isSettled) ? Checkpoint - HorizonSeconds : long.MinValue;
@@ -134,6 +146,10 @@ internal sealed record RecentWrites(RecentWrite[] Entries)
         return Forget([.. Entries.Where(entry => !(prefersRetries && entry.IsRetry)).Take(excess)]);
     }
 
+    /// <summary>One client with a clock that is far ahead must not block the retries of all others.</summary>
+    private static ulong Plausible(ulong stamp, long seenAtSeconds) =>
+        Math.Min(stamp, HybridTimestamp.Of((seenAtSeconds + 2) * 1000).Value);
+
     private bool IsCheckpointDue(long now, bool isSettled) => isSettled && Checkpoint != 0 && now >= Checkpoint + HorizonSeconds;
 
     /// <param name="forgotten">Some of the entries, in their order.</param>
@@ -152,9 +168,7 @@ internal sealed record RecentWrites(RecentWrite[] Entries)
                 continue;
             }
 
-            // One client with a clock that is far ahead must not block the retries of all others.
-            var latestStamp = HybridTimestamp.Of((entry.AppliedAt + 2) * 1000).Value;
-            forgottenUpTo = Math.Max(forgottenUpTo, Math.Min(entry.Key.Stamp, latestStamp));
+            forgottenUpTo = Math.Max(forgottenUpTo, Plausible(entry.Key.Stamp, entry.AppliedAt));
             next++;
         }
 

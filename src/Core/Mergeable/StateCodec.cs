@@ -7,22 +7,24 @@ internal static class StateCodec
     /// <summary>The first byte, which no JSON starts with.</summary>
     public const byte Marker = 0;
 
-    private const byte FormatVersion = 1;
+    private const byte BasicFormat = 1;
+
+    /// <summary>The basic format, followed by the generations.</summary>
+    private const byte GenerationsFormat = 2;
 
     public static byte[] Encode(MergeableState state)
     {
+        var hasGenerations = state.LiveSince is not null || state.Expired.Length > 0;
         var writer = StateWriter.Begin(state.Lineage);
         writer.Number(Marker);
-        writer.Number(FormatVersion);
+        writer.Number(hasGenerations ? GenerationsFormat : BasicFormat);
         WriteLineage(writer, state.Lineage);
 
-        writer.Count(state.Elements.Sum(element => Math.Max(1, element.UndecodedCount)));
-        foreach (ref readonly var element in state.Elements.AsSpan()) WriteElement(writer, element, state.Type);
-        writer.Count(state.Shares.Length);
-        foreach (var share in state.Shares) WriteShare(writer, share);
+        WriteContents(writer, state.Type, state.Elements, state.Shares);
         writer.Count(state.PendingRemovals.Length);
         foreach (var removal in state.PendingRemovals) WriteRemoval(writer, removal);
         WriteRecent(writer, state.Writes);
+        if (hasGenerations) WriteGenerations(writer, state);
         return writer.End();
     }
 
@@ -35,7 +37,7 @@ internal static class StateCodec
     /// </param>
     public static MergeableState? TryDecode(MergeableType type, ReadOnlyMemory<byte> bytes, List<byte[]>? names = null)
     {
-        if (bytes.Span is not [Marker, FormatVersion, ..]) return null;
+        if (bytes.Span is not [Marker, BasicFormat or GenerationsFormat, ..]) return null;
         try
         {
             var reader = new StateReader(bytes[2..]);
@@ -43,11 +45,12 @@ internal static class StateCodec
             var state = new MergeableState(type)
             {
                 Lineage = lineage,
-                Elements = names is null ? ReadElements(ref reader, lineage, type) : ReadElements(ref reader, lineage, type, names),
+                Elements = ReadElements(ref reader, lineage, type, names),
                 Shares = ReadShares(ref reader, lineage),
                 PendingRemovals = ReadRemovals(ref reader, lineage),
                 Writes = ReadRecent(ref reader, lineage),
             };
+            if (bytes.Span[1] == GenerationsFormat) state = ReadGenerations(ref reader, state, names);
             return reader.IsAtEnd ? state : null;
         }
         catch (InvalidDataException)
@@ -88,6 +91,14 @@ internal static class StateCodec
         return new Lineage(entries);
     }
 
+    private static void WriteContents(StateWriter writer, MergeableType type, Element[] elements, CounterShare[] shares)
+    {
+        writer.Count(elements.Sum(element => Math.Max(1, element.UndecodedCount)));
+        foreach (ref readonly var element in elements.AsSpan()) WriteElement(writer, element, type);
+        writer.Count(shares.Length);
+        foreach (var share in shares) WriteShare(writer, share);
+    }
+
     private static void WriteElement(StateWriter writer, in Element element, MergeableType type)
     {
         if (element.UndecodedCount > 0)
@@ -110,8 +121,9 @@ internal static class StateCodec
         return elements;
     }
 
-    private static Element[] ReadElements(ref StateReader reader, Lineage lineage, MergeableType type, List<byte[]> names)
+    private static Element[] ReadElements(ref StateReader reader, Lineage lineage, MergeableType type, List<byte[]>? names)
     {
+        if (names is null) return ReadElements(ref reader, lineage, type);
         List<Element> elements = [];
         var left = reader.Count();
         foreach (var name in names)
@@ -269,5 +281,33 @@ internal static class StateCodec
         }
 
         return new RecentWrites(entries) { ForgottenUpTo = forgottenUpTo, Checkpoint = checkpoint, HasOutage = hasOutage };
+    }
+
+    private static void WriteGenerations(StateWriter writer, MergeableState state)
+    {
+        writer.Flagged(state.LiveSince ?? 0, state.LiveSince is not null);
+        writer.Count(state.Expired.Length);
+        foreach (var generation in state.Expired)
+        {
+            writer.Number((ulong)generation.Since);
+            writer.Flagged(generation.Until, generation.EndedInOutage);
+            WriteContents(writer, state.Type, generation.Elements, generation.Shares);
+        }
+    }
+
+    private static MergeableState ReadGenerations(ref StateReader reader, MergeableState state, List<byte[]>? names)
+    {
+        var (liveSince, hasLiveSince) = reader.Flagged();
+        var expired = new Generation[reader.Count()];
+        for (var i = 0; i < expired.Length; i++)
+        {
+            var since = (long)reader.Number();
+            var (until, endedInOutage) = reader.Flagged();
+            if (since >= until) throw new InvalidDataException("A generation ends before it begins.");
+            var elements = ReadElements(ref reader, state.Lineage, state.Type, names);
+            expired[i] = new Generation(since, until, elements, ReadShares(ref reader, state.Lineage)) { EndedInOutage = endedInOutage };
+        }
+
+        return state with { LiveSince = hasLiveSince ? liveSince : null, Expired = expired };
     }
 }

@@ -4,10 +4,14 @@ namespace AkkaKv.Protocol;
 
 /// <summary>One sibling's part in a merge.</summary>
 /// <param name="Past">What its writer had seen.</param>
-/// <param name="State">What it holds. For a delete or a value of another type, that is nothing.</param>
-internal readonly record struct Branch(VersionVector Past, MergeableState State);
+/// <param name="State">What it holds. For a delete or a value of another type, that is at most a history.</param>
+internal readonly record struct Branch(VersionVector Past, MergeableState State)
+{
+    /// <summary>Its expired generations and its current one, if it has a value.</summary>
+    public Generation[] Generations { get; init; } = [];
+}
 
-/// <summary>Merges the siblings of a record into one counter, set or map. The result does not depend on their order.</summary>
+/// <summary>Merges one generation of a record's counters, sets or maps. The result does not depend on their order.</summary>
 internal static class StateMerge
 {
     public static MergeableState Of(Record record, IReadOnlyList<Branch> branches)
@@ -22,7 +26,7 @@ internal static class StateMerge
             [.. states.SelectMany(state => state.PendingRemovals).DistinctBy(removal => removal.Dot).OrderBy(removal => removal.Dot)];
         var elements = MergeElements(branches, lineage, duplicates);
         foreach (var removal in removals)
-            elements = ElementEdits.Remove(elements, removal.Names, dot => duplicates.HasSeen(removal.Context, dot, lineage));
+            elements = ElementEdits.Remove(elements, removal.Names, one => duplicates.HasSeen(removal.Context, one.Dot, lineage));
 
         return new MergeableState(states[0].Type)
         {

@@ -49,7 +49,14 @@ internal static class FailureCodec
         TooManyEntries f => new() { Kind = Kind.TooManyEntries, First = f.Entries, Second = f.Limit },
         RequestTooLarge f => new() { Kind = Kind.RequestTooLarge, First = f.Bytes, Second = f.Limit },
         AnswerTooLarge f => new() { Kind = Kind.AnswerTooLarge, First = f.Bytes, Second = f.Limit },
-        UnfitValue f => new() { Kind = Kind.UnfitValue, First = (long)f.Reason, Second = f.IsFromOneReplica ? 1 : 0, Text = f.Subject },
+        UnfitValue f => new()
+        {
+            Kind = Kind.UnfitValue,
+            First = (long)f.Reason,
+            Second = f.IsFromOneReplica ? 1 : 0,
+            Text = f.Subject,
+            Version = f.Detail,
+        },
         StaleWrite f => new() { Kind = Kind.StaleWrite, First = (long)f.Stamp },
         IndexNotReady f => new() { Kind = Kind.IndexNotReady, Text = f.Reason, First = f.Index is null ? 0 : 1, Version = f.Index ?? "" },
         WatchUnsupported f => new() { Kind = Kind.WatchUnsupported, Text = f.Node },
@@ -105,7 +112,12 @@ internal static class FailureCodec
         Kind.TooManyEntries => new TooManyEntries((int)wire.First, (int)wire.Second),
         Kind.RequestTooLarge => new RequestTooLarge(wire.First, wire.Second),
         Kind.AnswerTooLarge => new AnswerTooLarge(wire.First, wire.Second),
-        Kind.UnfitValue => new UnfitValue((UnfitValueReason)wire.First) { Subject = wire.Text, IsFromOneReplica = wire.Second != 0 },
+        Kind.UnfitValue => new UnfitValue((UnfitValueReason)wire.First)
+        {
+            Subject = wire.Text,
+            Detail = wire.Version,
+            IsFromOneReplica = wire.Second != 0,
+        },
         Kind.StaleWrite => new StaleWrite((ulong)wire.First),
         Kind.IndexNotReady => new IndexNotReady(wire.Text) { Index = wire.First == 1 ? wire.Version : null },
         Kind.WatchUnsupported => new WatchUnsupported(wire.Text),

@@ -9,6 +9,7 @@ internal static class MergeableCodec
     {
         var wire = new Wire.MergeableUpdate { Head = ClientCodec.Head(update), Write = ClientCodec.WriteHead(update) };
         if (update.TimeToLive is { } time) wire.TimeToLiveMilliseconds = ClientCodec.Milliseconds(time);
+        wire.KeepsExpiry = update.KeepsExpiry;
         switch (update)
         {
             case UpdateCounter counter:
@@ -29,6 +30,7 @@ internal static class MergeableCodec
         ClientCodec.WithHeads(wire.Head, wire.Write, key => ChangeOf(wire, key) with
         {
             TimeToLive = wire.HasTimeToLiveMilliseconds ? ClientCodec.Time(wire.TimeToLiveMilliseconds) : null,
+            KeepsExpiry = wire.KeepsExpiry,
         });
 
     public static Updated UpdatedFromWire(Wire.WriteDone wire) =>

@@ -97,19 +97,22 @@ public sealed class Record : IEquatable<Record>
         }
     }
 
-    /// <summary>True if a sibling has the content type of a counter, set or map.</summary>
+    /// <summary>True if a sibling is a counter, set or map, or the tombstone that keeps its history.</summary>
     internal bool HasMergeable
     {
         get
         {
             foreach (var sibling in Siblings)
             {
-                if (MergeableVersions.IsMergeable(sibling)) return true;
+                if (MergeableTypes.Of(sibling.ContentType) is not null && sibling.DroppedValueHash is null) return true;
             }
 
             return false;
         }
     }
+
+    /// <summary>True for a counter, set or map with siblings, whose pasts tell what they have removed.</summary>
+    internal bool NeedsWholePasts => Siblings.Length > 1 && HasMergeable;
 
     /// <summary>The <see cref="Versions"/> for callers that do not use their values, which saves converting a single one to JSON.</summary>
     internal ImmutableArray<Sibling> VersionHeads => Siblings.Length == 1 ? Siblings : Versions;
@@ -174,9 +177,9 @@ public sealed class Record : IEquatable<Record>
             ? new Record(Vector, Siblings.Select(sibling => ShouldDrop(sibling) ? sibling.WithoutValue() : sibling), SupersededCopies)
             : this;
 
-        // Another sibling may have extended the life of a counter, set or map.
+        // Another replica may have extended the life of a counter, set or map, so only a purge removes one.
         bool ShouldDrop(Sibling sibling) => sibling.DependsOnClock && sibling.ExpiresAtUnixMilliseconds <= unixMilliseconds
-            && (Siblings.Length == 1 || !MergeableVersions.IsMergeable(sibling));
+            && !MergeableVersions.IsMergeable(sibling);
     }
 
     /// <summary>
@@ -197,6 +200,9 @@ public sealed class Record : IEquatable<Record>
             Siblings.Select(sibling => sibling with { Past = sibling.Past.Without(gone) }),
             SupersededCopies.Where(copy => !gone.Contains(copy.Dot.Actor)));
     }
+
+    /// <summary>The record without the vector entry of the key's earlier period as a strong key, unless a merge needs that entry.</summary>
+    internal Record WithoutAgreement() => NeedsWholePasts ? this : Without([VersionActor.Agreement]);
 
     /// <summary>
     /// Removes the superseded retries and the horizons of deletes, unless they affect the siblings. This is safe once the record is

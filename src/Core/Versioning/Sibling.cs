@@ -29,7 +29,7 @@ public sealed record Sibling
     /// <summary>The media type that the writer set; empty for none.</summary>
     public string ContentType { get; init; } = "";
 
-    /// <summary>True for a delete, whose <see cref="Value"/> is empty.</summary>
+    /// <summary>True for a delete. Its <see cref="Value"/> is empty, or holds the history of a counter, set or map.</summary>
     public bool IsTombstone { get; init; }
 
     /// <summary>The value, 0 to 1 MiB.</summary>
@@ -55,12 +55,7 @@ public sealed record Sibling
 
     /// <summary>True if both are copies of the same write with the same content; their dots may differ.</summary>
     public bool IsSameWriteAs(Sibling other) =>
-        WriteId.IsSameWriteAs(other.WriteId)
-        && IsTombstone == other.IsTombstone
-        && ContentType == other.ContentType
-        && (DroppedValueHash is null && other.DroppedValueHash is null
-            ? Value.Span.SequenceEqual(other.Value.Span)
-            : WithoutValue().DroppedValueHash == other.WithoutValue().DroppedValueHash);
+        WriteId.IsSameWriteAs(other.WriteId) && IsTombstone == other.IsTombstone && (IsTombstone || HasSameContentAs(other));
 
     /// <summary>Compares all fields, and values by content.</summary>
     public bool Equals(Sibling? other) =>
@@ -77,4 +72,10 @@ public sealed record Sibling
 
     /// <inheritdoc/>
     public override int GetHashCode() => HashCode.Combine(Dot, WriteId, Timestamp);
+
+    private bool HasSameContentAs(Sibling other) =>
+        ContentType == other.ContentType
+        && (DroppedValueHash is null && other.DroppedValueHash is null
+            ? Value.Span.SequenceEqual(other.Value.Span)
+            : WithoutValue().DroppedValueHash == other.WithoutValue().DroppedValueHash);
 }

@@ -52,6 +52,12 @@ internal sealed record GatedFeature(string Name, NodeFeature Level, string Descr
     public static GatedFeature MergeableValues { get; } =
         Add("mergeable-values", NodeFeature.Version050, "Updating counters, sets and maps that the cluster merges");
 
+    public static GatedFeature MergeableHistory { get; } =
+        Add("mergeable-history", NodeFeature.Version060, "Keeping the history of counters, sets and maps through deletes and expiry");
+
+    public static GatedFeature InitialExpiry { get; } =
+        Add("initial-expiry", NodeFeature.Version060, "A time to live that applies only to a new counter, set or map");
+
     public static GatedFeature FormerMemberPruning { get; } =
         Add("former-member-pruning", NodeFeature.Version050, "Pruning former members from version vectors");
 

@@ -54,9 +54,115 @@ public sealed class MergeableClientTests(StrongKeyCluster cluster) : IClassFixtu
         var read = await Assert.ThrowsAsync<AkkaKvException>(() => kv.GetSetAsync(key));
 
         Assert.All([write, read], error => Assert.Equal(UnfitValueReason.WrongType, Assert.IsType<UnfitValue>(error.Failure).Reason));
+        Assert.All([write, read], error => Assert.Contains("holds a counter, not a set", error.Message, StringComparison.Ordinal));
         Assert.Equal(3, await kv.GetCounterAsync(key));
         var isRecorded = prefix.StartsWith("strong/", StringComparison.Ordinal) || client == "memory";
         Assert.Equal(isRecorded ? AttemptOutcome.Final : AttemptOutcome.NotApplied, write.Failure.Outcome);
+    }
+
+    [Theory]
+    [MemberData(nameof(Clients))]
+    public async Task Counter_methods_should_accept_any_stored_integer(string client, string prefix)
+    {
+        await using var kv = Connect(client);
+        var key = $"{prefix}/integer";
+        await kv.PutAsync(key, 5);
+        Assert.Equal(5, await kv.GetCounterAsync(key));
+        await kv.IncrementAsync(key, 2);
+        Assert.Equal(7, await kv.GetCounterAsync(key));
+
+        await kv.PutAsync(key, "0");
+        await kv.IncrementAsync(key);
+        Assert.Equal(1, await kv.GetCounterAsync(key));
+
+        await kv.PutAsync(key, "many");
+        await Assert.ThrowsAsync<AkkaKvException>(() => kv.IncrementAsync(key));
+        await Assert.ThrowsAsync<AkkaKvException>(() => kv.GetCounterAsync(key));
+    }
+
+    [Theory]
+    [InlineData("direct")]
+    [InlineData("memory")]
+    public async Task Counter_methods_should_accept_the_values_of_each_other(string client)
+    {
+        await using var kv = Connect(client);
+        const string key = "strong/shared-counter";
+        await kv.AddAsync(key, 5);
+        Assert.Equal(5, await kv.GetCounterAsync(key));
+        await kv.IncrementAsync(key, 2);
+        Assert.Equal(8, await kv.AddAsync(key));
+        Assert.Equal(8, await kv.GetCounterAsync(key));
+    }
+
+    [Theory]
+    [MemberData(nameof(Clients))]
+    public async Task Removal_should_not_create_a_key(string client, string prefix)
+    {
+        await using var kv = Connect(client);
+        var key = $"{prefix}/missing";
+
+        var updated = Assert.IsType<Updated>(await kv.SendAsync(new UpdateMap(key) { Remove = ["apple"] }));
+
+        Assert.Equal("{}", Encoding.UTF8.GetString(updated.Value.Span));
+        Assert.IsType<NotFound>(await kv.SendAsync(new Get(key)));
+        await kv.IncrementAsync(key);
+        Assert.Equal(1, await kv.GetCounterAsync(key));
+    }
+
+    [Theory]
+    [MemberData(nameof(Clients))]
+    public async Task Retry_should_not_bring_back_a_deleted_counter(string client, string prefix)
+    {
+        await using var kv = Connect(client);
+        var key = $"{prefix}/deleted";
+        var id = new WriteIdSource().NextStamp();
+        Assert.IsType<Updated>(await kv.SendAsync(new UpdateCounter(key, 5) { WriteId = id }));
+        await kv.DeleteAsync(key);
+
+        Assert.IsType<Updated>(await kv.SendAsync(new UpdateCounter(key, 5) { WriteId = id.AsRetry() }));
+
+        Assert.IsType<NotFound>(await kv.SendAsync(new Get(key)));
+    }
+
+    [Theory]
+    [MemberData(nameof(Clients))]
+    public async Task Initial_ttl_should_not_be_extended(string client, string prefix)
+    {
+        await using var kv = Connect(client);
+        var key = $"{prefix}/window";
+        await kv.IncrementAsync(key, 1, TimeSpan.FromHours(1));
+        var first = Assert.IsType<Found>(await kv.SendAsync(new Get(key))).Versions[0].ExpiresAtUnixMilliseconds;
+
+        await kv.IncrementAsync(key, 1, TimeSpan.FromHours(2));
+
+        Assert.NotNull(first);
+        Assert.Equal(first, Assert.IsType<Found>(await kv.SendAsync(new Get(key))).Versions[0].ExpiresAtUnixMilliseconds);
+    }
+
+    [Theory]
+    [InlineData("direct")]
+    [InlineData("memory")]
+    public async Task Update_in_a_transaction_should_keep_the_type(string client)
+    {
+        await using var kv = Connect(client);
+        await kv.UpdateMapAsync("strong/tx/map", put: new Dictionary<string, int> { ["tea"] = 1, ["milk"] = 2 }, remove: []);
+        await kv.AddToSetAsync("strong/tx/set", "b");
+        await kv.IncrementAsync("strong/tx/counter");
+
+        await kv.TransactAsync(async tx =>
+        {
+            await tx.UpdateAsync<Dictionary<string, int>>("strong/tx/map", cart => cart!.Where(item => item.Key != "tea").ToDictionary());
+            await tx.UpdateAsync<string[]>("strong/tx/set", members => [.. members!, "a", "b"]);
+            await tx.UpdateAsync<long>("strong/tx/counter", count => count * 10);
+        });
+        await Assert.ThrowsAsync<AkkaKvException>(() => kv.TransactAsync(tx => tx.UpdateAsync<string>("strong/tx/set", _ => "text")));
+
+        await kv.SetFieldAsync("strong/tx/map", "pear", 3);
+        Assert.Equal("""{"milk":2,"pear":3}""", await kv.GetValueAsync<string>("strong/tx/map"));
+        Assert.Equal(["a", "b"], (await kv.GetSetAsync("strong/tx/set")).ToList());
+        Assert.Equal("""["a","b"]""", await kv.GetValueAsync<string>("strong/tx/set"));
+        var counter = Assert.IsType<Found>(await kv.SendAsync(new Get("strong/tx/counter"))).Versions[0];
+        Assert.Equal(("10", MergeableContentTypes.Counter), (Encoding.UTF8.GetString(counter.Value.Span), counter.ContentType));
     }
 
     [Theory]

@@ -18,9 +18,13 @@ internal sealed class MergeableReplica(ulong id)
 
     public bool IsSettled { get; set; } = true;
 
+    public bool KeepsHistory { get; set; } = true;
+
     public int ValueBytesLimit { get; set; } = 1024 * 1024;
 
     public int Evictions { get; private set; }
+
+    public MergeableState State => MergeableVersions.Merge(Record!).Single().State!;
 
     public int StateBytes => Record!.Siblings.Single().Value.Length;
 
@@ -50,25 +54,34 @@ internal sealed class MergeableReplica(ulong id)
             Context = context,
             IsSettled = IsSettled,
             ValueBytesLimit = ValueBytesLimit,
+            KeepsHistory = KeepsHistory,
+            ForgottenUpTo = UpdateHistory.ForgottenIn(Record, update.Type, Now),
         };
         var outcome = write.Apply(Record);
         if (outcome.Failure is not null) return outcome.Failure;
 
         Evictions += outcome.Evictions;
-        Write(Vector, NewVersion() with
-        {
-            WriteId = write.Update.WriteId!.Value.AsFirst(),
-            ContentType = update.Type.ContentType(),
-            Value = outcome.State,
-            ExpiresAtUnixMilliseconds = outcome.ExpiresAtUnixMilliseconds,
-        });
+        var version = NewVersion() with { WriteId = write.Update.WriteId!.Value.AsFirst(), ContentType = update.Type.ContentType() };
+        Write(Vector, outcome.ApplyTo(version));
         return null;
     }
+
+    /// <summary>The ID of a write that a client begins now.</summary>
+    public WriteId IdOfClient(int client) => new(new Guid(0, 0, 0, [(byte)client, 1, 1, 1, 1, 1, 1, 1]), HybridTimestamp.Of(Now).Value);
+
+    /// <summary>Applies a retry of an update. Returns the failure, if any.</summary>
+    public RequestFailure? Retry(MergeableUpdate update) => Update(update with { WriteId = update.WriteId!.Value.AsRetry() });
 
     public void Put(string value, string contentType) =>
         Write(Vector, NewVersion() with { Value = Encoding.UTF8.GetBytes(value), ContentType = contentType });
 
-    public void Delete(VersionVector? context = null) => Write(context ?? Vector, NewVersion() with { IsTombstone = true });
+    public void Delete(VersionVector? context = null)
+    {
+        var tombstone = NewVersion() with { IsTombstone = true };
+        var before = Record;
+        Write(context ?? Vector, before is null ? tombstone : UpdateHistory.Keep(tombstone, before, context ?? Vector, Now));
+        if (before is not null) Record = UpdateMarks.Add(before, Record!);
+    }
 
     public void Receive(Record? other)
     {
@@ -81,10 +94,6 @@ internal sealed class MergeableReplica(ulong id)
 
     private Sibling NewVersion() => new() { Dot = NextDot, WriteId = NewId(), Timestamp = NextTimestamp };
 
-    private void Write(VersionVector past, Sibling version)
-    {
-        var written = Record.Supersede(Record, past, ownDot: default, version);
-        if (Record is not null && version.IsTombstone) written = UpdateMarks.Add(Record, written);
-        Record = RecordCodec.Decode(RecordCodec.Encode(written));
-    }
+    private void Write(VersionVector past, Sibling version) =>
+        Record = RecordCodec.Decode(RecordCodec.Encode(Record.Supersede(Record, past, ownDot: default, version)));
 }

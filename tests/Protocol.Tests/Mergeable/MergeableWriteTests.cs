@@ -48,7 +48,7 @@ public sealed class MergeableWriteTests
             _west.Update(Add(1));
         }
 
-        Assert.All(StateOf(_west).Shares, share => Assert.Empty(share.Canceled));
+        Assert.All(_west.State.Shares, share => Assert.Empty(share.Canceled));
         _east.Receive(old);
         _east.Update(Add(1));
         _west.Receive(_east.Record);
@@ -104,7 +104,7 @@ public sealed class MergeableWriteTests
             _east.Update(Add(1));
         }
 
-        Assert.Equal(expected, StateOf(_east).Writes.Entries.Length);
+        Assert.Equal(expected, _east.State.Writes.Entries.Length);
     }
 
     [Theory]
@@ -185,14 +185,43 @@ public sealed class MergeableWriteTests
     }
 
     [Theory]
-    [InlineData("5", "")]
+    [InlineData("5.5", "")]
     [InlineData("five", MergeableContentTypes.Counter)]
     [InlineData("[]", MergeableContentTypes.Set)]
     public void Update_of_another_type_should_change_nothing(string value, string contentType)
     {
         _east.Put(value, contentType);
-        Assert.Equal(new UnfitValue(UnfitValueReason.WrongType), _east.Update(Add(1)));
+        Assert.Equal(UnfitValueReason.WrongType, Assert.IsType<UnfitValue>(_east.Update(Add(1))).Reason);
         Assert.Equal(value, _east.Json);
+    }
+
+    [Fact]
+    public void Plain_integer_should_count_once_and_merge_with_a_concurrent_reset()
+    {
+        _east.Put("100\n", "application/json");
+        _west.Receive(_east.Record);
+        _east.Update(Add(1));
+        _west.Update(Add(2));
+        _east.Receive(_west.Record);
+        Assert.Equal("103", _east.Json);
+
+        _east.Put("10", "");
+        _west.Update(Add(4));
+        _east.Receive(_west.Record);
+        Assert.Equal("14", _east.Json);
+        Assert.Null(_east.Update(Add(1)));
+        Assert.Equal("15", _east.Json);
+    }
+
+    [Theory]
+    [InlineData("5", "6")]
+    [InlineData("7", null)]
+    public void Addition_should_not_choose_between_concurrent_integers(string other, string? expected)
+    {
+        _east.Put("5", "");
+        _west.Put(other, "");
+        _east.Receive(_west.Record);
+        Assert.Equal(expected, _east.Update(Add(1)) is UnfitValue ? null : _east.Json);
     }
 
     [Fact]
@@ -256,7 +285,10 @@ public sealed class MergeableWriteTests
     [Fact]
     public void Truncated_state_should_not_decode()
     {
-        _east.Update(new UpdateMap(Key) { Put = [new MapField("a", "1")], Remove = ["b"] }, VersionVector.Of(new VectorEntry(_west.Actor, 1)));
+        var update = new UpdateMap(Key) { Put = [new MapField("a", "1")], Remove = ["b"], TimeToLive = TimeSpan.FromSeconds(1) };
+        _east.Update(update);
+        _east.Now += 1_000;
+        _east.Update(update, VersionVector.Of(new VectorEntry(_west.Actor, 1)));
         var state = _east.Record!.Siblings[0].Value;
         Assert.Equal(state.ToArray(), StateCodec.Encode(StateCodec.TryDecode(MergeableType.Map, state)!));
         Assert.All(Enumerable.Range(0, state.Length), length => Assert.Null(StateCodec.TryDecode(MergeableType.Map, state[..length])));
@@ -268,6 +300,4 @@ public sealed class MergeableWriteTests
         new(Key) { Add = [.. add ?? []], Remove = [.. remove ?? []] };
 
     private static WriteId IdAt(long now) => new(Guid.AllBitsSet, HybridTimestamp.Of(now).Value);
-
-    private static MergeableState StateOf(MergeableReplica replica) => MergeableVersions.Merge(replica.Record!).Single().State!;
 }

@@ -21,6 +21,15 @@ internal enum MergeableBug
 
     /// <summary>Replicas keep only the latest sibling.</summary>
     SiblingsDropped,
+
+    /// <summary>An update of a value that has expired on its own replica discards that value everywhere.</summary>
+    ExpiryForgetsGenerations,
+
+    /// <summary>A tombstone keeps neither the recent writes nor the pending removals.</summary>
+    DeleteForgetsHistory,
+
+    /// <summary>A delete does not cover the value that the key had while it was strong.</summary>
+    DeleteMissesStrongValue,
 }
 
 internal static class MergeableBugs
@@ -33,6 +42,10 @@ internal static class MergeableBugs
         (MergeableBug.RemovalWithoutRead, AssignDotRequest dot) when IsBlindRemoval(dot.Write) =>
             dot with { Supersedes = VersionVector.Empty, Observed = dot.Observed with { Record = null } },
         (MergeableBug.RemovalIgnoresContext, MergeableUpdate update) => update with { Context = default },
+        (MergeableBug.ExpiryForgetsGenerations, AssignDotRequest { Write: MergeableUpdate } dot) => dot with { KeepsHistory = false },
+        (MergeableBug.DeleteForgetsHistory, AssignDotRequest { Write: Delete } dot) => dot with { KeepsHistory = false },
+        (MergeableBug.DeleteMissesStrongValue, AssignDotRequest { Write: Delete } dot) =>
+            dot with { Supersedes = dot.Supersedes.Without(new HashSet<VersionActor> { VersionActor.Agreement }) },
         _ => request,
     };
 

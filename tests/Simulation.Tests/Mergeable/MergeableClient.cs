@@ -29,7 +29,7 @@ internal sealed class MergeableClient
     public double ContextChance { get; init; } = 0.6;
 
     /// <summary>The node that receives all requests; null for a random one each time.</summary>
-    public SimNode? Router { get; init; }
+    public SimNode? Router { get; set; }
 
     public double LostResponseChance { get; init; }
 
@@ -60,7 +60,7 @@ internal sealed class MergeableClient
     {
         var removed = !key.IsCounter && Chance.Of(RemovalChance) ? key.NameToRemove(Chance) : null;
         var added = !key.IsCounter && (removed is null || Chance.Of(0.2)) ? key.NewName(Chance) : null;
-        Write(key, NewChange(key, key.NewUpdate(added, removed), added, removed), done);
+        Write(key, NewChange(key, key.NewUpdate(added, removed) with { TimeToLive = key.TimeToLive }, added, removed), done);
     }
 
     private void Read(MergeableKey key, Action done)
@@ -98,8 +98,9 @@ internal sealed class MergeableClient
     /// <summary>Usually a recent response to any client, so the context often comes from the other side of a partition.</summary>
     private MergeableView? DrawContext(MergeableKey key)
     {
-        if (key.Views.Count == 0) return null;
-        var view = key.Views[^Chance.Between(1, Chance.Of(0.9) ? Math.Min(3, key.Views.Count) : key.Views.Count)];
+        var usable = key.Views.Count - key.FirstViewOfRule;
+        if (usable == 0) return null;
+        var view = key.Views[^Chance.Between(1, Chance.Of(0.9) ? Math.Min(3, usable) : usable)];
         return view.Context.IsEmpty ? null : view;
     }
 

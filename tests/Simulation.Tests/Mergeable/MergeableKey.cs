@@ -40,9 +40,22 @@ internal sealed class MergeableKey(string name, MergeableWorkload workload, Conf
 
     public MergeableWorkload Workload => workload;
 
+    /// <summary>The weakest policy that the key ever has.</summary>
     public ConflictPolicy Policy => policy;
 
-    public bool IsStrong => policy == ConflictPolicy.Strong;
+    public bool IsAlwaysStrong => policy == ConflictPolicy.Strong;
+
+    /// <summary>Its current rule.</summary>
+    public bool IsStrong { get; set; } = policy == ConflictPolicy.Strong;
+
+    /// <summary>The index of the first view under the current rule. A context is valid only under the rule that issued it.</summary>
+    public int FirstViewOfRule { get; set; }
+
+    /// <summary>The TTL that each update sets again; null for none.</summary>
+    public TimeSpan? TimeToLive { get; init; }
+
+    /// <summary>When deletes ran at a replica that lacked part of their context, in virtual microseconds.</summary>
+    public List<long> DeletedAheadAt { get; } = [];
 
     public bool IsCounter => workload is MergeableWorkload.DistinctAmounts or MergeableWorkload.EqualAmounts;
 
@@ -83,8 +96,8 @@ internal sealed class MergeableKey(string name, MergeableWorkload workload, Conf
         {
             Found found => Parse(found.Versions[0].Value, found.Context, beganAt, now),
 
-            // A strong key cannot return the value of a retried update once a later write has replaced it.
-            Updated { Value.IsEmpty: true } when IsStrong => null,
+            // The key has been deleted or has expired since the first attempt.
+            Updated { Value.IsEmpty: true } => null,
             Updated updated => Parse(updated.Value, updated.Context, beganAt, now),
             NotFound none => new MergeableView { Json = "", Context = none.Context, BeganAt = beganAt, ReceivedAt = now },
             _ => null,

@@ -11,6 +11,12 @@ internal sealed class MergeableRun
     /// <summary>Just over the time after which write IDs take a step toward expiry.</summary>
     private const int HorizonMilliseconds = ((int)RecentWrites.HorizonSeconds + 2) * 1_000;
 
+    /// <summary>The prefix whose rule alternates between strong and ordinary.</summary>
+    private const string ChangingPrefix = "rule";
+
+    /// <summary>Outlasts one round of a long partition, but not two.</summary>
+    private static readonly TimeSpan TimeToLive = TimeSpan.FromSeconds(100);
+
     private readonly Simulation _simulation;
     private readonly Faults _faults;
     private readonly List<MergeableKey> _keys;
@@ -32,7 +38,7 @@ internal sealed class MergeableRun
         _simulation.Moves.MaximumPartitions = PartitionCut.Least;
         _simulation.Alter = (node, request) => MergeableBugs.Alter(bug, node, Observe(node, request));
         foreach (var node in _simulation.Nodes) node.Disk.OnPersisted = (key, row) => MergeableStates.Observe(node, key, row);
-        AddStrongRule();
+        SetStrongPrefixes("strong");
 
         _keys = [.. Enumerable.Range(0, shape.OneOf([1, 1, 2])).Select(NewKey)];
         _simulation.Keys = [.. _keys.Select(key => key.Name)];
@@ -85,20 +91,23 @@ internal sealed class MergeableRun
         };
     }
 
-    private void AddStrongRule()
+    /// <summary>The cluster must be idle and healthy, so that the steps of a rule change can be skipped.</summary>
+    private void SetStrongPrefixes(params string[] prefixes)
     {
         var document = _simulation.Ring.Document;
-        var rules = document.ConflictRules.Add(new ConflictRule([.. "strong"u8], ConflictPolicy.Strong));
-        _simulation.Ring = new Ring(RuleChange.Marked(document with { Epoch = 2, ConflictRules = rules }));
+        var rules = document.ConflictRules.RemoveAll(rule => rule.Policy == ConflictPolicy.Strong)
+            .AddRange(prefixes.Select(prefix => new ConflictRule([.. UnicodeText.ToUtf8(prefix)], ConflictPolicy.Strong)));
+        _simulation.Moves.Decide(RuleChange.Marked(RuleChange.Fenced(document with { Epoch = document.Epoch + 1, ConflictRules = rules })));
         foreach (var node in _simulation.Nodes) node.TakeRing(_simulation.Ring);
         _simulation.RunUntilQuiet();
     }
 
     private MergeableKey NewKey(int number)
     {
-        var name = $"{Chance.OneOf(["key", "key", "key", "key", "each", "each", "last", "last", "strong"])}{number}";
+        var name = $"{Chance.OneOf(["key", "key", "key", "each", "each", "last", "last", "strong", ChangingPrefix, ChangingPrefix])}{number}";
         var workload = Chance.OneOf([MergeableWorkload.DistinctAmounts, .. Enum.GetValues<MergeableWorkload>()]);
-        return new MergeableKey(name, workload, _simulation.PolicyOf(name));
+        var expires = _faults.ClockJumpEveryMilliseconds == 0 && Chance.Of(0.4);
+        return new MergeableKey(name, workload, _simulation.PolicyOf(name)) { TimeToLive = expires ? TimeToLive : null };
     }
 
     private IProtocolMessage Observe(SimNode node, IProtocolMessage request)
@@ -108,6 +117,7 @@ internal sealed class MergeableRun
             if (_simulation.Trace.IsOn) _simulation.Trace.Add($"{node} assigns a dot to {dot.Write.WriteId} after {dot.Observed}");
             if (node.Ring.OwnersOf(Token.Of(dot.Key.Span)).All(owner => owner.ReplicaId != node.Id))
                 _simulation.Checker.Cover("fallback coordinator");
+            if (dot.Write is Delete) NoteIfAhead(node, dot);
         }
 
         if (request is PruneRequest { Actors.IsEmpty: false } prune)
@@ -115,20 +125,46 @@ internal sealed class MergeableRun
         return request;
     }
 
+    private void NoteIfAhead(SimNode node, AssignDotRequest delete)
+    {
+        var key = _keys.Find(key => Simulation.TokenOf(key.Name) == Token.Of(delete.Key.Span))!;
+        var held = node.Disk.RowOf(key.Name)?.Record.Vector ?? VersionVector.Empty;
+        if (!held.Merge(delete.Observed.Record?.Vector ?? VersionVector.Empty).Descends(delete.Supersedes))
+            key.DeletedAheadAt.Add(_simulation.Events.Now);
+    }
+
     private void Run()
     {
         _simulation.Trace.Add($"{_simulation.Nodes.Length} nodes, {_faults}");
         foreach (var key in _keys) _simulation.Trace.Add($"{key} on {string.Join(' ', _simulation.OwnersOf(key.Name))}");
-        for (var phases = Chance.Between(1, 3); phases > 0; phases--)
+        var changing = _keys.FindAll(key => key.Name.StartsWith(ChangingPrefix, StringComparison.Ordinal));
+        for (var phases = Chance.Between(1, 3) + changing.Count; phases > 0; phases--)
         {
+            if (changing.Count > 0) ChangeRule(changing);
             if (Chance.Of(0.15)) GrowVectors();
-            if (Chance.Of(0.6)) RunWithFaults();
+            if (Chance.Of(_keys[0].TimeToLive is null ? 0.6 : 0.3)) RunWithFaults();
             else RunWithLongPartition();
             CheckIdleCluster();
             if (Chance.Of(0.3)) PurgeLater();
         }
 
         if (Chance.Of(0.3)) CheckStatesShrink();
+    }
+
+    private void ChangeRule(List<MergeableKey> changing)
+    {
+        _simulation.RunUntilQuiet();
+        var isStrong = !changing[0].IsStrong;
+        _simulation.Trace.Add($"{ChangingPrefix} becomes {(isStrong ? "strong" : "ordinary")}");
+        SetStrongPrefixes(isStrong ? ["strong", ChangingPrefix] : ["strong"]);
+        foreach (var key in changing)
+        {
+            key.IsStrong = isStrong;
+            key.FirstViewOfRule = key.Views.Count;
+            if (key.Changes.Count > 0) _simulation.Checker.Cover(isStrong ? "value became strong" : "value became ordinary");
+        }
+
+        CheckIdleCluster();
     }
 
     /// <summary>Random faults, moves and purges.</summary>
@@ -154,12 +190,19 @@ internal sealed class MergeableRun
         if (!bySite && Chance.Of(0.3)) side = [_simulation.OwnersOf(_keys[0].Name)[0]];
         _simulation.Trace.Add($"partition {string.Join(' ', side)}");
         SiteLayout.SetReachable(_simulation, side.Contains, isReachable: false);
-        var rounds = Chance.OneOf([1, 1, 4]);
+        var expires = _keys[0].TimeToLive is not null;
+        var rounds = expires ? Chance.Between(3, 6) : Chance.OneOf([1, 1, 4]);
         for (var round = 0; round < rounds; round++)
         {
             if (round > 0) _simulation.Wait(HorizonMilliseconds);
+
+            // While only one side is in use, a value can expire on the other.
+            var router = expires && Chance.Of(0.7) ? Chance.OneOf(_simulation.Nodes) : null;
+            foreach (var client in _clients) client.Router = router;
             RunClients(rounds == 1 ? Chance.Between(3, 8) : 2, pauseMicroseconds: 20_000);
         }
+
+        foreach (var client in _clients) client.Router = null;
 
         // Without hints and reports of them, coordinators do not know that they have missed writes.
         var areHintsLate = Chance.Of(0.4);

@@ -10,14 +10,19 @@ public sealed class MergeableSimulationTests(ITestOutputHelper output)
     public void Every_addition_should_count_once_until_it_is_removed() => Seeds.Run(
         output, "mergeable", 50, (seed, trace) => MergeableRun.Run(seed, trace),
         "addition required", "change rejected", "siblings merged", "duplicate attempts", "concurrent delete", "fallback coordinator",
-        "removal before its addition", "siblings with a pruned actor", "write hedged", "write IDs expired", "partition pulled");
+        "removal before its addition", "siblings with a pruned actor", "write hedged", "write IDs expired", "partition pulled",
+        "addition expired", "addition outlived its own TTL", "siblings with an expired generation", "value became strong",
+        "value became ordinary");
 
     [Theory]
-    [InlineData(nameof(MergeableBug.DuplicatesNotCanceled), "more than once", 14)]
-    [InlineData(nameof(MergeableBug.WriterReusedAfterRetry), "more than once", 62)]
-    [InlineData(nameof(MergeableBug.RemovalWithoutRead), "still has", 312)]
-    [InlineData(nameof(MergeableBug.RemovalIgnoresContext), "has lost", 9)]
-    [InlineData(nameof(MergeableBug.SiblingsDropped), "has lost", 10)]
+    [InlineData(nameof(MergeableBug.DuplicatesNotCanceled), "more than once", 15)]
+    [InlineData(nameof(MergeableBug.WriterReusedAfterRetry), "more than once", 77)]
+    [InlineData(nameof(MergeableBug.RemovalWithoutRead), "still has", 462)]
+    [InlineData(nameof(MergeableBug.RemovalIgnoresContext), "has lost", 10)]
+    [InlineData(nameof(MergeableBug.SiblingsDropped), "has lost", 14)]
+    [InlineData(nameof(MergeableBug.ExpiryForgetsGenerations), "has lost", 58)]
+    [InlineData(nameof(MergeableBug.DeleteForgetsHistory), "still has", 751)]
+    [InlineData(nameof(MergeableBug.DeleteMissesStrongValue), "still has", 139)]
     public void Client_responses_should_reveal(string bug, string symptom, int likelySeed) =>
         Seeds.Find(output, bug, (likelySeed, likelySeed + 2_000), seed =>
         {

@@ -17,6 +17,7 @@ internal static class MergeableStates
         simulation.Checker.Cover("siblings merged");
         if (row.Record.Siblings.Any(sibling => sibling.IsTombstone)) simulation.Checker.Cover("concurrent delete");
         if (state.Writes.Entries.CountBy(write => write.Key).Any(same => same.Value > 1)) simulation.Checker.Cover("duplicate attempts");
+        if (state.Expired.Length > 0) simulation.Checker.Cover("siblings with an expired generation");
         if (state.PendingRemovals.Length > 0) simulation.Checker.Cover("removal before its addition");
         if (state.Lineage.Entries.Any(entry => row.Record.Vector.CounterOf(entry.Actor) == 0))
             simulation.Checker.Cover("siblings with a pruned actor");
@@ -33,7 +34,7 @@ internal static class MergeableStates
     public static void CheckBounded(Simulation simulation, MergeableKey key)
     {
         var record = simulation.OwnersOf(key.Name)[0].Disk.RowOf(key.Name)!.Record;
-        var state = StateOf(record)!;
+        if (StateOf(record) is not { } state) return;
         var recentSince = simulation.Events.Now - (3 * RecentWrites.HorizonSeconds * 1_000_000);
         var recent = key.Changes.Count(change => change.BeganAt > recentSince);
         if (state.Writes.Entries.Length > RecentWrites.AlwaysKept + recent)
@@ -42,7 +43,7 @@ internal static class MergeableStates
             throw new SimulationFault($"{key} still has {state.PendingRemovals.Length} pending removals.");
         if (state.Shares.Length > record.Vector.Entries.Length)
             throw new SimulationFault($"{key} has {state.Shares.Length} shares for {record.Vector.Entries.Length} actors.");
-        if (state.Writes.ForgottenUpTo > 0) simulation.Checker.Cover("write IDs expired");
+        if (key.Changes.Count(change => change.IsAcknowledged) > state.Writes.Entries.Length) simulation.Checker.Cover("write IDs expired");
     }
 
     private static string JsonOf(Record? record) =>

@@ -46,6 +46,9 @@ public sealed record UnfitValue(UnfitValueReason Reason) : RequestFailure
     /// <summary>Names the key, if the request had several; otherwise empty.</summary>
     internal string Subject { get; init; } = "";
 
+    /// <summary>For <see cref="UnfitValueReason.WrongType"/>, a message that names both types; otherwise empty.</summary>
+    internal string Detail { get; init; } = "";
+
     /// <summary>True if one replica of an ordinary key rejected the attempt. Another replica may have applied an earlier one.</summary>
     internal bool IsFromOneReplica { get; init; }
 
@@ -56,8 +59,8 @@ public sealed record UnfitValue(UnfitValueReason Reason) : RequestFailure
         UnfitValueReason.Overflow => "The sum would overflow a 64-bit integer. Read the key, then store a number closer to zero.",
         UnfitValueReason.NoLease =>
             "The key holds a value, not a lease. Read the key, then choose another key or delete the value: `akkakv delete KEY`.",
-        UnfitValueReason.WrongType =>
-            "The key holds a value of another type than the update. Read the key, then choose another key or delete the value.",
+        UnfitValueReason.WrongType when Detail.Length > 0 => Detail,
+        UnfitValueReason.WrongType => "The key holds a value of another type than the update. Read the key to see its content type.",
         _ => "The operation cannot be applied to the key's value. Read the key, then choose another key or delete the value.",
     };
 }

@@ -21,6 +21,9 @@ public abstract record MergeableUpdate : WriteRequest
     /// <summary>The key's new time to live, from 1 ms to 36,500 days; null to keep its expiry.</summary>
     public TimeSpan? TimeToLive { get; init; }
 
+    /// <summary>True if <see cref="TimeToLive"/> applies only if this update creates the key, as for <see cref="Add"/>.</summary>
+    public bool KeepsExpiry { get; init; }
+
     /// <summary>Other updates of the key, which its coordinator applies after this one in the same write. Not serialized.</summary>
     internal ImmutableArray<MergeableUpdate> Followers { get; init; } = [];
 
@@ -29,11 +32,14 @@ public abstract record MergeableUpdate : WriteRequest
     /// <summary>The members or fields to remove.</summary>
     internal virtual ImmutableArray<string> Removals => [];
 
+    /// <summary>True if the update removes something and adds nothing. It does not create a missing key.</summary>
+    internal virtual bool OnlyRemoves => false;
+
     /// <summary>About the size of the members, names and values in the request.</summary>
     internal abstract long Bytes { get; }
 }
 
-/// <summary>Adds to a 64-bit counter. Concurrent additions all count, and a missing key counts as 0.</summary>
+/// <summary>Adds to a 64-bit counter, or to any stored integer. Concurrent additions all count, and a missing key counts as 0.</summary>
 public sealed record UpdateCounter : MergeableUpdate
 {
     /// <summary>Creates a request for a binary key.</summary>
@@ -83,6 +89,8 @@ public sealed record UpdateSet : MergeableUpdate
 
     internal override ImmutableArray<string> Removals => Remove;
 
+    internal override bool OnlyRemoves => Add.IsEmpty && !Remove.IsEmpty;
+
     internal override long Bytes => UnicodeText.BytesOf(Add) + UnicodeText.BytesOf(Remove);
 }
 
@@ -109,6 +117,8 @@ public sealed record UpdateMap : MergeableUpdate
     internal override MergeableType Type => MergeableType.Map;
 
     internal override ImmutableArray<string> Removals => Remove;
+
+    internal override bool OnlyRemoves => Put.IsEmpty && !Remove.IsEmpty;
 
     internal override long Bytes => Put.Sum(put => UnicodeText.BytesOf([put.Name]) + put.Json.Length) + UnicodeText.BytesOf(Remove);
 
@@ -137,7 +147,8 @@ public sealed record MapField(string Name, ReadOnlyMemory<byte> Json)
 
 /// <summary>W nodes have synced a <see cref="MergeableUpdate"/>.</summary>
 /// <param name="Value">
-/// The value after the update, as JSON. Unless the key is strong, it may lack updates that other nodes have coordinated.
+/// The value after the update, as JSON. Unless the key is strong, it may lack updates that other nodes have coordinated. It is empty
+/// for a retry whose key has been deleted since.
 /// </param>
 /// <param name="Context">The context of <paramref name="Value"/>.</param>
 /// <param name="ETag">The <c>ETag</c> of <paramref name="Value"/>.</param>
@@ -147,6 +158,10 @@ public sealed record Updated(ReadOnlyMemory<byte> Value, ReadOnlyMemory<byte> Co
 {
     /// <summary>True if another attempt may have been applied too. Its writer must then not be reused (<see cref="WriterPool"/>).</summary>
     internal bool IsRetried { get; init; }
+
+    /// <summary>The response if the key has no value after the update.</summary>
+    internal static Updated WithoutValue(MergeableUpdate update, ReadOnlyMemory<byte> context) =>
+        new(update.OnlyRemoves ? MergeableJson.Empty(update.Type) : [], context, "", "");
 }
 
 /// <summary>The content types of the values that <see cref="MergeableUpdate"/> changes.</summary>

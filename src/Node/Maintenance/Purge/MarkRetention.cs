@@ -27,8 +27,8 @@ internal sealed class MarkRetention(Func<long?> verifiedClock, TimeProvider time
     public static long Milliseconds { get; } =
         2 * ((long)RequestLimits.MaximumTimeout.TotalMilliseconds + ClockMonitor.ToleranceMilliseconds);
 
-    /// <summary>True if the record has marks, and is too recent to tell that all of them have expired.</summary>
-    public bool Retains(Record record) => RetryMarks.Any(record) && !IsQuiet(record);
+    /// <summary>True if the record has marks or an <see cref="UpdateHistory"/>, and is so recent that a retry may need them.</summary>
+    public bool Retains(Record record) => (RetryMarks.Any(record) || record.HasMergeable) && !IsQuiet(record);
 
     /// <summary>True if a purge should prune the record's marks, or at least note its vector.</summary>
     public bool IsToPrune(Record record)

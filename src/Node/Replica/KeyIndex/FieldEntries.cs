@@ -7,7 +7,7 @@ namespace AkkaKv.Node;
 /// <remarks>
 /// <b>Invariant.</b> If the merge of some replicas' records has a term, one of those records has its entry, or the entry of
 /// <see cref="TermKind.Unknown"/>. A record therefore has the terms of everything that a merge could reveal: all siblings, the losers
-/// among concurrent puts of a map's field, and a transaction's provisional write.
+/// among concurrent puts of a map's field, expired generations, and a transaction's provisional write.
 /// </remarks>
 internal sealed class FieldEntries
 {
@@ -77,7 +77,7 @@ internal sealed class FieldEntries
             var lifetime = KeyLifetime.Until(sibling.ExpiresAtUnixMilliseconds ?? long.MaxValue);
             if (outline.HasTransactionState) lifetime = KeyLifetime.Forever;
             if (MergeableVersions.IsMergeable(sibling)) AddMergeable(path, sibling, lifetime);
-            else AddValue(path, sibling.Value.Span, lifetime);
+            else if (!sibling.IsTombstone) AddValue(path, sibling.Value.Span, lifetime);
         }
 
         if (outline.HasTransactionState && RegisterCodec.Decode(record).Register.Intent?.Value is { } staged)
@@ -105,7 +105,9 @@ internal sealed class FieldEntries
         }
         else if (StateCodec.TryDecode(type, sibling.Value) is { } state)
         {
-            foreach (var part in PartsOf(state, path.Names)) AddValue(path, MergeableJson.Render(part), extended);
+            var generations = state.Expired.Select(generation => state with { Elements = generation.Elements }).Append(state);
+            foreach (var part in generations.SelectMany(generation => PartsOf(generation, path.Names)))
+                AddValue(path, MergeableJson.Render(part), extended);
         }
     }
 

@@ -97,6 +97,9 @@ internal sealed record AssignDotRequest : ReplicaRequest, ILocalKeyRequest
     /// <summary>Set if the write is a <see cref="MergeableUpdate"/>.</summary>
     public UpdateTerms? Terms { get; set; }
 
+    /// <summary>True if <see cref="GatedFeature.MergeableHistory"/> is enabled.</summary>
+    public bool KeepsHistory { get; set; }
+
     /// <summary>Replicas that the coordinator cannot send this write to. Their hints are stored in the same batch as the write.</summary>
     public IReadOnlyList<ReplicaId> HintsFor { get; init; } = [];
 
@@ -173,6 +176,9 @@ internal sealed record DotAssigned(ReadOnlyMemory<byte> Encoded) : ReplicaReply
 
     /// <summary>True if the write got no new dot, because it had already taken effect. It may have been superseded since.</summary>
     public bool IsRepeat { get; init; }
+
+    /// <summary>True if the key is deleted or expired after the write.</summary>
+    public bool LeavesNoValue { get; init; }
 
     /// <inheritdoc cref="MergeableOutcome.Evictions"/>
     public int Evictions { get; init; }

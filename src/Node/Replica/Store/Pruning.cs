@@ -31,10 +31,7 @@ internal static class Pruning
     /// <summary>Returns the obsolete vector entries that no sibling, retry mark or horizon refers to.</summary>
     public static ImmutableArray<VectorEntry> PrunableOf(Record record, Func<ReplicaId, bool> isFormerMember)
     {
-        if (record.Vector.Entries.Length < PruneFrom) return [];
-
-        // Merging the siblings of a counter, set or map requires their whole pasts. Its next update leaves only one.
-        return record is { Siblings.Length: > 1, HasMergeable: true } ? [] : Unused(record, isFormerMember);
+        return record.Vector.Entries.Length < PruneFrom || record.NeedsWholePasts ? [] : Unused(record, isFormerMember);
     }
 
     /// <summary>

@@ -36,9 +36,10 @@ internal sealed class RecordClassifier(ClockMonitor clocks) : IRowClassifier
 
         // 0 would mean that the row never expires.
         var expiry = Math.Max(record.LatestExpiry, 1);
-        // Compaction never drops the value of a strong key. Only a purge frees it.
-        return record.IsRegister
-            ? new RowTraits(IsTombstone: false, Math.Max(expiry, expiry + StrongRetentionMilliseconds))
+        // Compaction never drops the value of a strong key, or a counter, set or map. Only a purge frees it.
+        if (record.IsRegister) return new RowTraits(IsTombstone: false, Math.Max(expiry, expiry + StrongRetentionMilliseconds));
+        return record.HasMergeableValue
+            ? new RowTraits(IsTombstone: false, expiry)
             : new RowTraits(IsTombstone: false, expiry, Math.Max(0, record.ValueBytes - record.Values * DroppedValueBytes));
     }
 }

@@ -119,6 +119,8 @@ internal sealed class RecordMerge
         var past = supersedesAllStored && stored is not null ? causalContext.Merge(stored.Vector) : causalContext;
         // A fallback node may have handed off the record with the previous dot.
         if (isRepeat || previousDot != default) written = written with { WriteId = written.WriteId.AsRetry() };
+        if (request.KeepsHistory && written.IsTombstone && stored is { HasMergeable: true })
+            written = UpdateHistory.Keep(written, stored, past, request.Now);
         var record = Supersede(stored, past, request.OwnDot, written, registerStamp);
         if (request.Horizon is { } horizon) record = DeleteHorizons.Add(record, record.Siblings.Last(written.IsSameWriteAs), horizon);
         if (stored is { HasMergeable: true }) record = UpdateMarks.Add(stored, record);
@@ -159,12 +161,14 @@ internal sealed class RecordMerge
             Policy = terms.Policy,
             ValueBytesLimit = terms.ValueBytesLimit,
             IsSettled = terms.IsSettled,
+            KeepsHistory = request.KeepsHistory,
+            ForgottenUpTo = Math.Max(registerStamp, UpdateHistory.ForgottenIn(stored, update.Type, request.Now)),
         };
         var outcome = write.Apply(stored);
         if (outcome.Failure is UnfitValue unfit) return new WriteOutcome(null, false) { Failure = unfit with { IsFromOneReplica = true } };
         if (outcome.Failure is not null) return new WriteOutcome(null, false) { Failure = outcome.Failure };
 
-        written = written with { Value = outcome.State, ExpiresAtUnixMilliseconds = outcome.ExpiresAtUnixMilliseconds };
+        written = outcome.ApplyTo(written);
         past = past.With(written.Dot with { Counter = written.Dot.Counter - 1 });
         var record = Supersede(stored, past, ownDot: default, written, highestStamp);
         Invariant.Assert(record.Siblings is [var only] && only.Dot == write.Dot);

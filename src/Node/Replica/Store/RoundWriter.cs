@@ -291,6 +291,8 @@ internal sealed class RoundWriter(
                 ReplacedExpiry = replacedExpiry,
                 Superseded = outcome.Superseded,
                 IsRepeat = outcome.IsRepeat,
+                LeavesNoValue = outcome.Record!.Siblings is [var only]
+                    && only.IsDeletedAt(DateTimeOffset.FromUnixTimeMilliseconds(dotRequest.Now)),
                 Evictions = outcome.Evictions,
             });
             round.ReplyAfterCommit(write, Stored);

@@ -13,7 +13,7 @@ internal static class SiblingDelta
     /// <summary>The record without the values of other writes.</summary>
     public static Record Omit(Record record, WriteId write) => new(
         record.Vector,
-        record.Siblings.Select(sibling => sibling.WriteId.IsSameWriteAs(write) ? sibling : sibling with { Value = default }),
+        record.Siblings.Select(one => one.IsTombstone || one.WriteId.IsSameWriteAs(write) ? one : one with { Value = default }),
         record.SupersededCopies);
 
     /// <summary>Takes the omitted values from the stored record. Returns null if a merge would need one that it lacks.</summary>

@@ -255,8 +255,9 @@ internal sealed record Register
                     ? single.Sum(add, id, now)
                     : (null, new RegisterResponse { Unfit = UnfitValueReason.NoNumber });
             case MergeableUpdate update:
-                return Single(now)?.Updated(update, id, now, valueBytesLimit)
-                    ?? (null, new RegisterResponse { Unfit = UnfitValueReason.WrongType });
+                return Lease is null && Single(now) is { } target
+                    ? target.Updated(update, id, now, valueBytesLimit)
+                    : (null, new RegisterResponse { Unfit = UnfitValueReason.WrongType });
             case Acquire acquire:
                 return Leased(acquire, id, isLeaseOver, terms);
             case Release release:
@@ -331,13 +332,14 @@ internal sealed record Register
 
     private (Register? Made, RegisterResponse Answer) Updated(MergeableUpdate update, WriteId id, long now, int valueBytesLimit)
     {
+        if (IsDeleted && update.OnlyRemoves) return (this, default);
         var (json, failure) = MergeableJson.Apply(IsDeleted ? null : (Value, ContentType), update, valueBytesLimit);
         if (failure is ValueTooLarge large) return (null, new RegisterResponse { Number = large.Bytes });
         if (failure is UnfitValue unfit) return (null, new RegisterResponse { Unfit = unfit.Reason });
 
         var put = new Put(update.Key, json) { ContentType = update.Type.ContentType(), TimeToLive = update.TimeToLive };
         var made = With(put, id, now);
-        var keepsExpiry = update.TimeToLive is null && !IsDeleted;
+        var keepsExpiry = (update.TimeToLive is null || update.KeepsExpiry) && !IsDeleted;
         return (keepsExpiry ? made with { ExpiresAtUnixMilliseconds = ExpiresAtUnixMilliseconds } : made, default);
     }
 

@@ -85,6 +85,7 @@ internal sealed class RegisterCall(ClientRequest request, Action<ClientReply> re
         {
             { IsMade: true } when write is MergeableUpdate update => Updated(update, next),
             { IsMade: true } done => Done(write, done),
+            { Unfit: UnfitValueReason.WrongType } when write is MergeableUpdate update => update.Type.MismatchWith(ContentTypesOf(held)),
             { Unfit: { } reason } => new UnfitValue(reason),
             { Number: > 0 and var bytes } => new ValueTooLarge(bytes, ValueBytesLimit),
             { IsHeld: true } => Held(held, terms),
@@ -143,10 +144,18 @@ internal sealed class RegisterCall(ClientRequest request, Action<ClientReply> re
     }
 
     /// <summary>A retry gets the current value, or nothing if the key has been deleted or replaced since.</summary>
-    private Updated Updated(MergeableUpdate update, Register register) =>
-        update.OmitsMetadata || register.ContentType != update.Type.ContentType()
-            ? new Updated(default, default, "", "")
-            : new Updated(register.Value, ContextOf(register), register.ETag, register.Version);
+    private Updated Updated(MergeableUpdate update, Register register)
+    {
+        if (update.OmitsMetadata) return new Updated(default, default, "", "");
+        if (register.IsDeleted) return Protocol.Updated.WithoutValue(update, ContextOf(register));
+        return register.ContentType == update.Type.ContentType()
+            ? new Updated(register.Value, ContextOf(register), register.ETag, register.Version)
+            : new Updated(default, default, "", "");
+    }
+
+    private static List<string> ContentTypesOf(Register register) => register.Before is { } before
+        ? [.. before.Versions.Where(version => !version.IsTombstone).Select(version => version.ContentType)]
+        : [register.ContentType];
 
     private static LeaseHeld Held(Register register, LeaseTerms terms)
     {

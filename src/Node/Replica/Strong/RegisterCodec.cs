@@ -47,7 +47,7 @@ internal static class RegisterCodec
         if (ordinary.Siblings is not [{ } version] || version.Dot.Actor != VersionActor.Agreement
             || (accepted == default && version.Dot.Counter > 1))
         {
-            var before = accepted == default ? ordinary : ordinary.Without([VersionActor.Agreement]);
+            var before = accepted == default ? ordinary : ordinary.WithoutAgreement();
             return new RegisterRecord(promised, accepted, register.Inheriting(before));
         }
 

@@ -69,6 +69,6 @@ internal static class RegisterInheritance
         var register = Register.After(floor.Revision == 0 ? floor : floor with { Revision = floor.Revision + 1 });
         return record.Siblings is [var only] && only.Dot.Actor == VersionActor.Agreement
             ? register.Holding(only)
-            : register.Inheriting(record.Without([VersionActor.Agreement]));
+            : register.Inheriting(record.WithoutAgreement());
     }
 }

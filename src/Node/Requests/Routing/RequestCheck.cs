@@ -12,6 +12,8 @@ internal static class RequestCheck
         // A decision lists its keys, which may exceed the limit on clients' values.
         Put { IsFromNode: true } put when TransactionKeys.Contains(put.Key.Span) => null,
         Put put when CollectionTypes.IsReserved(put.ContentType) => put.IsFromNode ? null : CollectionAccess.ReservedType,
+        // A backup can hold a set or map that a merge has taken past the limit.
+        Put { IsFromNode: true } put when MergeableTypes.Of(put.ContentType) is not null => RequestLimits.Validate(put, int.MaxValue),
         Scan scan when ScanOperation.TokenOf(scan.Cursor) is null => new BadRequest("The cursor was not returned by a scan."),
         _ => RequestLimits.Validate(request, valueBytesLimit),
     };
@@ -62,10 +64,12 @@ internal static class RequestCheck
             : null;
 
     /// <summary>Rejects a request that would store a format before the upgrade is finalized.</summary>
-    public static RequestFailure? ValidateFormat(IProtocolMessage request, Ring ring) =>
-        request is MergeableUpdate && !GatedFeature.MergeableValues.IsEnabledIn(ring.Document)
-            ? new BadRequest(GatedFeature.MergeableValues.Refusal)
-            : null;
+    public static RequestFailure? ValidateFormat(IProtocolMessage request, Ring ring)
+    {
+        if (request is not MergeableUpdate update) return null;
+        var feature = update.KeepsExpiry ? GatedFeature.InitialExpiry : GatedFeature.MergeableValues;
+        return feature.IsEnabledIn(ring.Document) ? null : new BadRequest(feature.Refusal);
+    }
 
     private static bool IsReservedFor(ClientRequest request) => request switch
     {

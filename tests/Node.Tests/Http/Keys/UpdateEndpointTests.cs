@@ -70,7 +70,7 @@ public sealed class UpdateEndpointTests
     {
         await using var cluster = await OneNode.StartAsync(Settings);
         var http = cluster.Http;
-        await http.PutUntilWrittenAsync($"/kv/{prefix}text", "1");
+        await http.PutUntilWrittenAsync($"/kv/{prefix}text", "one");
         await http.PostAsync($"/kv:update?key={prefix}counter", """{"counter":{"add":9223372036854775807}}""");
         await http.PostAsync($"/kv:update?key={prefix}set", AddMember('a', 1500));
         var before = (await http.GetAsync("/kv?order=key")).Text;

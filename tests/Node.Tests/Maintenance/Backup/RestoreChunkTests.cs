@@ -26,4 +26,20 @@ public sealed class RestoreChunkTests
         Assert.Equal("a/value"u8, RowKey.KeyOf(Assert.Single(chunk.Rows).RowKey).Span);
         Assert.Null(chunk.OrdinaryPagedKey);
     }
+
+    [Theory]
+    [InlineData(MergeableContentTypes.Set, true)]
+    [InlineData("application/json", false)]
+    public void Only_a_mergeable_value_should_be_restored_above_the_value_limit(string contentType, bool isRestored)
+    {
+        const int limitBytes = 10;
+        var plain = RecordOf("""["first","second"]""");
+        var record = new Record(plain.Vector, [plain.Siblings[0] with { ContentType = contentType }]);
+        var ring = new Ring(Ring(("a/", ConflictPolicy.Strong)));
+
+        var chunk = RestoreChunk.Parse(Chunk(("a/set", record)), ring, prefix: [], now: 0);
+
+        Assert.Equal(isRestored, chunk.OversizedStrongValue(ring, limitBytes) is null);
+        Assert.Equal(isRestored, RequestCheck.Validate(Assert.Single(chunk.StrongWrites), limitBytes) is null);
+    }
 }

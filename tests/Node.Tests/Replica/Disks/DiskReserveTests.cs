@@ -59,6 +59,22 @@ public sealed class DiskReserveTests
         Assert.IsType<Written>(await client.SendAsync(new Put("strong/new", "value")));
     }
 
+    [Fact]
+    public void Counter_should_be_judged_by_its_value_and_not_by_the_writes_that_it_remembers()
+    {
+        Assert.True(SpaceRules.Allows(SpaceLevel.Critical, "counter"u8, CounterOf(writers: 30), CounterOf(writers: 31)));
+
+        static byte[] CounterOf(int writers)
+        {
+            var dot = new Dot(new VersionActor(new ReplicaId(1), 1), 1);
+            var writes = Enumerable.Range(1, writers).Select(writer => new RecentWrite(new((ulong)writer, 1), dot, 0, 1, IsRetry: false));
+            var state = new MergeableState(MergeableType.Counter) { Lineage = Lineage.Of(dot), Writes = new RecentWrites([.. writes]) };
+            var sibling = new Sibling { Dot = dot, WriteId = new WriteId(Guid.AllBitsSet, 1), Timestamp = default };
+            sibling = sibling with { ContentType = MergeableContentTypes.Counter, Value = StateCodec.Encode(state) };
+            return RecordCodec.Encode(new Protocol.Record(VersionVector.Empty.With(dot), [sibling]));
+        }
+    }
+
     [Theory]
     [InlineData(1, 1_000, true)]
     [InlineData(3, 1, false)]

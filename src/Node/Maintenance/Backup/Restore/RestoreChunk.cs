@@ -74,10 +74,12 @@ internal sealed class RestoreChunk
     }
 
     /// <summary>The failure of the first strong write that exceeds the limit, even before the ring has the backup's rules.</summary>
+    /// <remarks>Sets and maps are exempt, because a merge can take them past the limit.</remarks>
     public ValueTooLarge? OversizedStrongValue(Ring ring, int limitBytes) => Rows
         .Where(row => row.Record.Length > limitBytes)
         .Where(row => RegisterCodec.IsRegister(row.Record) || ring.Conflicts.IsStrong(RowKey.KeyOf(row.RowKey).Span))
-        .Select(row => RecordCodec.Decode(row.Record).Versions is [var only] ? only.Value.Length : 0)
+        .Select(row => RecordCodec.Decode(row.Record).Versions)
+        .Select(versions => versions is [var only] && !MergeableVersions.IsMergeable(only) ? only.Value.Length : 0)
         .Where(bytes => bytes > limitBytes)
         .Select(bytes => new ValueTooLarge(bytes, limitBytes))
         .FirstOrDefault();
@@ -140,7 +142,8 @@ internal sealed class RestoreChunk
     /// <summary>Copies the value, because a write that has timed out can outlive the request's buffer.</summary>
     private static Put PutOf(ReadOnlyMemory<byte> key, Sibling version, long now) => new(key, version.Value.ToArray())
     {
-        IsFromNode = CollectionKeys.Contains(key.Span) || CollectionTypes.IsReserved(version.ContentType),
+        IsFromNode = CollectionKeys.Contains(key.Span) || CollectionTypes.IsReserved(version.ContentType)
+            || MergeableVersions.IsMergeable(version),
         ContentType = version.ContentType,
         ExpiresAtUnixMilliseconds = version.ExpiresAtUnixMilliseconds,
         TimeToLive = version.ExpiresAtUnixMilliseconds is { } end

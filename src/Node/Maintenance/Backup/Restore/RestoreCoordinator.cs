@@ -307,7 +307,9 @@ internal sealed class RestoreCoordinator
     {
         if (!state.SendsPagesFirst && chunk.StrongWrites.Exists(RestoredCollections.HasId))
             throw RestoreException.Refused("The backup has large Redis collections, which this CLI cannot restore. Use a newer CLI.");
-        if (ring.Document.Features.Contains(NodeFeature.Transactions) || !chunk.StrongWrites.Exists(put => put.IsFromNode)) return;
+        var hasCollections = chunk.StrongWrites.Exists(
+            put => CollectionKeys.Contains(put.Key.Span) || CollectionTypes.IsReserved(put.ContentType));
+        if (ring.Document.Features.Contains(NodeFeature.Transactions) || !hasCollections) return;
         await _changes.ProposeAsync(RuleChange.RequireTransactions, cancellation).ConfigureAwait(false);
     }
 

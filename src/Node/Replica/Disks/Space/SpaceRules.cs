@@ -35,7 +35,7 @@ internal static class SpaceRules
     }
 
     /// <summary>True if an encoded record has no value, so that a replica accepts it at every level.</summary>
-    public static bool IsAlwaysAllowed(ReadOnlySpan<byte> record) => ValueBytesOf(record) is null;
+    public static bool IsAlwaysAllowed(ReadOnlySpan<byte> record) => RecordOutline.Of(record).Values == 0;
 
     /// <summary>True if a replica must reject a record from another node.</summary>
     public static bool Rejects(MemberSpace space, Ring? ring, ReplicaRequest request, RoundRow row)
@@ -95,6 +95,12 @@ internal static class SpaceRules
     /// <summary>Backups, repairs and transactions that only delete all keep some state.</summary>
     private static bool IsNodeState(ReadOnlySpan<byte> key) => ReservedKeys.IsInternal(key) && !key.StartsWith(CollectionKeys.PagePrefix);
 
-    private static int? ValueBytesOf(ReadOnlySpan<byte> record) =>
-        RecordOutline.Of(record) is { Values: > 0 } outline ? outline.ValueBytes : null;
+    /// <summary>A counter, set or map counts as its JSON, without the history that its state keeps.</summary>
+    private static int? ValueBytesOf(ReadOnlySpan<byte> record)
+    {
+        var outline = RecordOutline.Of(record);
+        if (outline.Values == 0) return null;
+        if (!outline.HasMergeableValue) return outline.ValueBytes;
+        return RecordCodec.Decode(record.ToArray()).Versions.Sum(version => version.Value.Length);
+    }
 }

@@ -340,6 +340,7 @@ internal sealed class WriteOperation : Operation
         request.QuorumSpace = QuorumSpace;
         request.ObservedInTerm = _observedInTerm;
         if (_write.Request is MergeableUpdate) request.Terms = _write.CreateUpdateTerms(Environment, Ring);
+        if (_write.Request is not Put) request.KeepsHistory = GatedFeature.MergeableHistory.IsEnabledIn(Ring.Document);
         if (_replication.MayLackMajority) Coordinator.LastMinorityWriteAt = Coordinator.Now;
         if (ProtectedSince() is { } since) request.ProtectedSince = since;
         if (SpansDataCenters && _write.Policy != ConflictPolicy.LastWriteWins) OrderAcrossDataCenters(request);

@@ -25,12 +25,7 @@ internal static class WriteResponses
     /// <summary>An update supersedes all siblings, so the response has the whole value and its context.</summary>
     public static Updated Updated(Ring ring, in WriteIntent write, DotAssigned assigned, bool hasSecondDot, Replication replication)
     {
-        var record = assigned.Record;
-        var updated = write.Request.OmitsMetadata
-            ? new Updated(default, default, "", "")
-            : new Updated(
-                record.Versions[0].Value, Presenter.ContextOf(ring, write.Token, record, assigned.PurgeNumber), Presenter.ETagOf(record),
-                Presenter.VersionOf(ring, record));
+        var updated = write.Request.OmitsMetadata ? new Updated(default, default, "", "") : WithValue(ring, write, assigned);
         return updated with
         {
             IsRetried = write.Id.IsRetry || hasSecondDot,
@@ -58,6 +53,15 @@ internal static class WriteResponses
             RefusalReason.TooManySiblings => new TooManySiblings(int.Parse(refusal.Detail, CultureInfo.InvariantCulture)),
             _ => new NotReady(refusal.Detail),
         };
+    }
+
+    private static Updated WithValue(Ring ring, in WriteIntent write, DotAssigned assigned)
+    {
+        var record = assigned.Record;
+        var context = Presenter.ContextOf(ring, write.Token, record, assigned.PurgeNumber);
+        return assigned.LeavesNoValue
+            ? Protocol.Updated.WithoutValue((MergeableUpdate)write.Request, context)
+            : new Updated(record.Versions[0].Value, context, Presenter.ETagOf(record), Presenter.VersionOf(ring, record));
     }
 
     /// <summary>
