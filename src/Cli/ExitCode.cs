@@ -31,7 +31,7 @@ internal static class ExitCodes
         ExitCode.ConditionFailed => "a condition (--if-*) failed and nothing was written, or the lock is held",
         ExitCode.Unavailable => "no server or too few replicas responded, or the lock was lost; a write may have been applied",
         ExitCode.Siblings => "the key has concurrent versions: write the merged value with their context",
-        ExitCode.Partial => "a backup or the result of list --index is partial, and so may lack keys",
+        ExitCode.Partial => "a backup, a restore or the result of list --index is partial, and so may lack keys",
         ExitCode.CannotExecute => "lock: the command cannot be executed",
         ExitCode.CommandNotFound => "lock: the command was not found",
         ExitCode.Interrupted => "interrupted by Ctrl-C, Ctrl-Break, SIGTERM, SIGQUIT or SIGHUP",

@@ -27,12 +27,13 @@ internal static class BackupRestoreCommand
         };
         var skip = new Option<bool>("--missing-only", "--skip-existing")
         {
-            Description = "Restore only the keys that the cluster does not have, and keep all of its values",
+            Description = "Restore only the keys that the cluster does not have. Lists those that differ, and then exits with 7",
         };
+        var allowLoss = AllowLossOption.Create("Exit with 0 instead of 7 if values are skipped, or if the backup is partial");
         var dryRun = new Option<bool>("--dry-run") { Description = "Check the backup and the cluster, and change nothing" };
         var abort = new Option<bool>("--abort") { Description = "End the unfinished restore, and leave its keys. Needs no TARGET." };
         var worker = Worker.Option("restore");
-        var command = new Command("restore", Description) { location, id, at, prefix, overwrite, skip, dryRun, abort, worker };
+        var command = new Command("restore", Description) { location, id, at, prefix, overwrite, skip, allowLoss, dryRun, abort, worker };
         var key = new BackupKeyOption(command);
         var client = new ClientOptions(command, TimeSpan.FromMinutes(2), "How long to retry each request");
         command.SetAction(async (parsed, cancellation) =>
@@ -67,13 +68,23 @@ internal static class BackupRestoreCommand
             if (backups.Count > 0) BackupChoice.RequireUnambiguous(backups, latest);
 
             var api = new RestoreApi(connection, chain.Manifest, options, latest, timeout);
-            var report = await new RestoreRun(chain, options, api, terminal, isJson).RunAsync(cancellation);
+            using var conflicts = new ConflictingKeys();
+            var report = await new RestoreRun(chain, options, api, terminal, isJson) { Conflicts = conflicts }.RunAsync(cancellation);
             report = report with { Warnings = [.. Warnings(report, chain.Manifest, backups, latest), .. report.Warnings] };
-            if (isJson) terminal.WriteJsonLine(report.WriteJson);
+            if (isJson) StreamJson(report, terminal);
             else report.Print(terminal);
-            return (int)(report.Journals.IsWhole ? ExitCode.Success : ExitCode.Failed);
+            if (!report.Journals.IsWhole) return (int)ExitCode.Failed;
+            var isPartial = report.HasSkippedValues || chain.Manifest.PartialReason is not null;
+            return (int)(isPartial && !parsed.GetValue(allowLoss) ? ExitCode.Partial : ExitCode.Success);
         });
         return command;
+    }
+
+    /// <summary>The line is not buffered, because it can list any number of keys.</summary>
+    private static void StreamJson(RestoreReport report, Terminal terminal)
+    {
+        KvJson.Write(terminal.Output, report.WriteJson);
+        terminal.WriteLine("");
     }
 
     private static string LatestOf(IReadOnlyList<BackupSummary> backups, BackupRepository repository) =>

@@ -6,8 +6,8 @@ internal static class ExportCommand
 {
     private const string Description =
         "Export keys and values to a file. The extension selects the format: .csv, .tsv, or JSON Lines for any other name. Append .gz "
-        + "or .zst to compress. The file is replaced only when the export is complete. CSV does not support siblings or binary data. "
-        + "TSV does not support siblings, and omits expiration times and content types. Held locks are not exported.";
+        + "or .zst to compress. The file is replaced only when the export is complete. It fails at data that the format cannot hold: "
+        + "siblings and binary data in CSV; siblings, expiration times and content types in TSV. Held locks are not exported.";
 
     public static Command Create(Terminal terminal)
     {
@@ -29,12 +29,14 @@ internal static class ExportCommand
         };
         siblings.AcceptOnlyFromAmong("all", "first");
         var page = IntegerOption.Create("--page", "Number of keys per request", 1, 1000, 1000);
+        var allowLoss = AllowLossOption.Create("Omit expiration times and content types from TSV, and skip unreadable collections");
         command.Add(file);
         command.Add(format);
         command.Add(separator);
         command.Add(prefix);
         command.Add(sort);
         command.Add(siblings);
+        command.Add(allowLoss);
         command.Add(page);
         var client = new ClientOptions(command, TimeSpan.FromSeconds(60), "Timeout for each page, including retries");
 
@@ -61,10 +63,11 @@ internal static class ExportCommand
             var collections = new CollectionExporter(connection, client.TimeoutOf(parsed), keepsContentTypes)
             {
                 SpillDirectory = target.SpillDirectory,
+                AllowsLoss = parsed.GetValue(allowLoss),
             };
             var rows = collections.ExpandAsync(exporter.ReadAllAsync(cancellationToken), cancellationToken);
             var journals = new JournalConnection(connection, client.TimeoutOf(parsed), terminal, client.IsJson(parsed));
-            var tail = new JournalTail(journals, query.Prefix);
+            var tail = new JournalTail(journals, query.Prefix) { AllowsLoss = parsed.GetValue(allowLoss) };
             RowWriter written;
             await using (var compressed = NamedFormat.Compress(target.Stream, path))
             {
@@ -75,6 +78,7 @@ internal static class ExportCommand
                 var takeFirst = parsed.GetValue(siblings) == "first";
                 var buffered = new BufferedStream(output, 64 * 1024);
                 written = RowWriter.Create(buffered, recordFormat, takeFirst, target is AtomicFile);
+                written.AllowsLoss = parsed.GetValue(allowLoss);
                 await WriteAllAsync(rows, tail, written, cancellationToken);
                 await buffered.FlushAsync(CancellationToken.None);
             }

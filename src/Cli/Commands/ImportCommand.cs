@@ -9,7 +9,7 @@ internal static class ImportCommand
         + "Reads JSON, CSV and TSV in UTF-8 or UTF-16, optionally compressed with gzip or zstd, and the output of "
         + "`etcdctl get -w json`, `consul kv export` and redis-dump.\n\n"
         + "A record has a key, a value, and optionally contentType and expiresAt or ttl. Use --as-object to store other fields or "
-        + "--ignore to omit them. If a key occurs more than once, the last record wins.";
+        + "--ignore to omit them. A record fails if a part of it would be lost, or if it would overwrite another record.";
 
     private const string Connection =
         "Database: postgres://..., an SQLite file, or an ADO.NET connection string "
@@ -26,19 +26,21 @@ internal static class ImportCommand
         var format = RecordFormatOptions.Format();
         var separator = RecordFormatOptions.Separator();
         var encoding = Text("--encoding", "NAME", "File encoding if not UTF-8 or UTF-16, such as windows-1252");
-        var key = Text("--key", "NAME", "Key field or column; without a value field, the other fields are stored as a JSON object");
+        var key = Text("--key", "NAME", "Key field or column; without a value field, all fields are stored as a JSON object");
         var columns = Text("--columns", "NAME,NAME,...", "Column names of a table that has no header");
         var header = new Option<bool>("--header") { Description = "Treat the first row as a header, even if --key is a number" };
         var template = Text("--key-template", "TEXT", "Build each key from fields, as in 'orders/{customer}/{id}'");
         var asObject = new Option<bool>("--as-object")
         {
-            Description = "Store all fields except the key as one JSON object, including fields named value, ttl or expiresAt",
+            Description = "Store the fields as one JSON object, even if one is named value",
         };
+        var expiry = Text("--expiry-field", "NAME", "Field or column with the expiration time, or with seconds if its name ends in ttl");
         var ignore = new Option<string[]>("--ignore") { Description = "Field or column to omit; repeatable", HelpName = "NAME" };
         var dialect = Text("--from", "map|dynamodb|redis", "Read a JSON object of keys and values, DynamoDB items, or binary Redis data");
         dialect.AcceptOnlyFromAmong("map", "dynamodb", "redis");
         var escapes = new Option<bool>("--backslash-escapes") { Description = "Read CSV that escapes quotes with a backslash" };
-        var truncated = new Option<bool>("--allow-truncated") { Description = "Import an export even if its last record is missing" };
+        var truncated = new Option<bool>("--allow-truncated") { Description = "Import an export or a dump even if its end is missing" };
+        var allowLoss = AllowLossOption.Create("Let the last record of a key win, and omit what cannot be stored, such as etcd leases");
         var sql = Text(SqlAddress.Option, "CONNECTION", Connection);
         var query = Text("--query", "SQL", "Query that selects the rows to import");
         var table = Text("--table", "NAME", "Table to import");
@@ -47,11 +49,12 @@ internal static class ImportCommand
         var state = Text("--state", "FILE", $"Progress file [default: FILE{ImportState.Extension}; none for a database]");
         Option[] all =
         [
-            format, separator, encoding, dialect, escapes, truncated, columns, header, key, template, asObject, ignore,
+            format, separator, encoding, dialect, escapes, truncated, columns, header, key, template, asObject, expiry, ignore,
             sql, query, table, parallel, resume, state,
         ];
         foreach (var option in all)
             command.Add(option);
+        command.Add(allowLoss);
         command.Add(file);
         var redis = new RedisImportOptions(command);
         var client = new ClientOptions(command, TimeSpan.FromSeconds(60), "How long to retry each record");
@@ -62,7 +65,7 @@ internal static class ImportCommand
             {
                 using var cluster = client.Connect(parsed, terminal);
                 await using var keys = await redis.OpenAsync(parsed, terminal, cluster, client, cancellationToken);
-                return await RunAsync(new ImportRun(terminal, keys, state: null, resume: false), cluster);
+                return await RunAsync(keys, saved: null, cluster);
             }
 
             var options = new ImportOptions
@@ -72,6 +75,7 @@ internal static class ImportCommand
                 KeyName = parsed.GetValue(key),
                 KeyTemplate = parsed.GetValue(template) is { } text ? KeyTemplate.Parse(text) : null,
                 AsObject = parsed.GetValue(asObject),
+                ExpiryField = parsed.GetValue(expiry),
                 IgnoredFields = parsed.GetValue(ignore) ?? [],
                 Dialect = parsed.GetValue(dialect) is { } origin ? Enum.Parse<JsonDialect>(origin, ignoreCase: true) : null,
                 HasBackslashEscapes = parsed.GetValue(escapes),
@@ -85,6 +89,8 @@ internal static class ImportCommand
                 throw CliException.Usage("--columns and --header apply only to CSV.", "For tabs, use --format csv --separator '\\t'.");
             if (options is { KeyName: not null, KeyTemplate: not null })
                 throw CliException.Usage("Specify either --key or --key-template.");
+            if (options.ExpiryField is not null && !options.BuildsObjects && parsed.GetValue(file) is [_, ..])
+                throw CliException.Usage("--expiry-field requires --key, --key-template or --as-object.");
             if (options is { Dialect: not null, Format.Kind: not FormatKind.Json })
                 throw CliException.Usage("--from applies only to JSON.");
             if (options.Dialect == JsonDialect.Map && (options.BuildsObjects || options.IgnoredFields.Count > 0))
@@ -108,11 +114,14 @@ internal static class ImportCommand
             await using var source = isDatabase
                 ? OpenQuery(parsed.GetValue(sql), parsed.GetValue(query), parsed.GetValue(table), statePath is not null, options, terminal)
                 : OpenFiles(ImportPaths.Expand(paths), options, terminal);
-            var saved = statePath is null ? null : new ImportState(statePath);
-            return await RunAsync(new ImportRun(terminal, source, saved, parsed.GetValue(resume)), connection);
+            return await RunAsync(source, statePath is null ? null : new ImportState(statePath), connection);
 
-            async Task<int> RunAsync(ImportRun run, KvClient target) => (int)await run.ExecuteAsync(
-                target, parsed.GetValue(parallel), client.TimeoutOf(parsed), client.IsJson(parsed), cancellationToken);
+            async Task<int> RunAsync(IRecordSource records, ImportState? saved, KvClient target)
+            {
+                var run = new ImportRun(terminal, records, saved, parsed.GetValue(resume)) { AllowsLoss = parsed.GetValue(allowLoss) };
+                return (int)await run.ExecuteAsync(
+                    target, parsed.GetValue(parallel), client.TimeoutOf(parsed), client.IsJson(parsed), cancellationToken);
+            }
         });
         return command;
     }

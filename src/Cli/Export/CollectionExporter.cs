@@ -18,6 +18,9 @@ internal sealed class CollectionExporter(KvClient client, TimeSpan timeout, bool
         : $"Skipped {_skipped:N0} unreadable Redis {(_skipped == 1 ? "collection" : "collections")} in ordinary keys, such as "
             + $"{ReadableText.Of(Encoding.UTF8.GetString(_firstSkipped))}. Delete those keys, or overwrite them.";
 
+    /// <summary>True to skip an unreadable collection instead of failing.</summary>
+    public bool AllowsLoss { get; init; }
+
     /// <summary>Holds temporary files; null for the system's temporary directory.</summary>
     public string? SpillDirectory { get; init; }
 
@@ -28,6 +31,8 @@ internal sealed class CollectionExporter(KvClient client, TimeSpan timeout, bool
             // An ordinary key shows the stored form if it has pages or siblings. An import would reject it.
             if (row.Versions.Any(IsHead))
             {
+                const string Advice = $"Delete or overwrite the key, or use {AllowLossOption.Name} to skip it.";
+                if (!AllowsLoss) throw Failure(row, "is a Redis collection in an ordinary key, and cannot be read.", Advice);
                 _skipped++;
                 _firstSkipped ??= row.Key;
                 var others = row.Versions.Where(version => !IsHead(version)).ToList();

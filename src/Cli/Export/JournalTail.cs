@@ -9,6 +9,9 @@ internal sealed class JournalTail(JournalConnection journals, string prefix)
 {
     private readonly ExportedJournals _exported = new(prefix);
 
+    /// <summary>True to warn instead of failing if the cluster cannot be asked for the deletions.</summary>
+    public bool AllowsLoss { get; init; }
+
     /// <summary>Null unless the cluster could not be asked for the deletions.</summary>
     public string? Warning { get; private set; }
 
@@ -28,6 +31,8 @@ internal sealed class JournalTail(JournalConnection journals, string prefix)
         catch (CliException e) when (JournalConnection.IsUnsupported(e))
         {
             Warning = $"If persistent actors deleted events during the export, it may lack some of their other events. {e.Message}";
+            if (!AllowsLoss)
+                throw new CliException(ExitCode.Failed, Warning, $"Stop the actors, and use {AllowLossOption.Name}.", "NotExportable");
         }
 
         void Append(byte[] key, byte[] value) => write(new KvRow(key, [new KvVersion(value, Version: null, ContentType: null)]));

@@ -5,6 +5,9 @@ namespace AkkaKv.Cli;
 /// <summary>Writes lines of key, separator and value, byte for byte.</summary>
 internal sealed class PlainRowWriter : RowWriter
 {
+    private const string LossAdvice = $"Use --format json to keep it, or {AllowLossOption.Name} to omit it.";
+    private const string LostReturns = "All values end in a carriage return, which import treats as a line ending.";
+
     private readonly Stream _stream;
     private readonly RecordFormat _format;
     private readonly byte[] _separator;
@@ -43,8 +46,14 @@ internal sealed class PlainRowWriter : RowWriter
             if (_format.Separator is null or "\t" && (_hasBinaryKey || !IsPlain(null)))
                 yield return "The lines could be mistaken for another format; import them with --format tsv.";
             if (!IsPlain(_format))
-                yield return "All values end in a carriage return, which import treats as a line ending. Use --format json to keep it.";
+                yield return $"{LostReturns} Use --format json to keep it.";
         }
+    }
+
+    public override void Complete()
+    {
+        base.Complete();
+        if (!AllowsLoss && !IsPlain(_format)) throw new CliException(ExitCode.Failed, LostReturns, LossAdvice, "NotExportable");
     }
 
     protected override void WriteRow(KvRow row, ExportMark mark)
@@ -55,8 +64,10 @@ internal sealed class PlainRowWriter : RowWriter
             throw Reject(row, "contains the separator or a line feed", "Use a different --separator, or --format json.");
         if (value.Contains((byte)'\n'))
             throw Reject(row, "has a value with a line feed, which TSV does not support", "Use --format json or csv.");
+        if (expiresAt is not null && !AllowsLoss) throw Reject(row, "has an expiration time, which TSV does not support", LossAdvice);
+        if (!IsPlainText(contentType) && !AllowsLoss) throw Reject(row, "has a content type, which TSV does not support", LossAdvice);
         _expiries += expiresAt is null ? 0 : 1;
-        _contentTypes += contentType is null ? 0 : 1;
+        _contentTypes += IsPlainText(contentType) ? 0 : 1;
         _hasBinaryKey |= BinaryData.IsIn(row.Key);
 
         // Prevent import from mistaking the first key for a byte order mark or a compression header.
@@ -70,6 +81,10 @@ internal sealed class PlainRowWriter : RowWriter
         WriteLine(line);
         if (WritesMarks && mark == ExportMark.Last) WriteLine([.. ExportMarks.SpacesOf(mark), (byte)'\n']);
     }
+
+    /// <summary>True for the types that say no more than a line of text does.</summary>
+    private static bool IsPlainText(string? contentType) =>
+        contentType?.ToLowerInvariant() is null or "text/plain" or "text/plain; charset=utf-8" or "text/plain;charset=utf-8";
 
     private void WriteLine(byte[] line)
     {

@@ -14,6 +14,9 @@ internal abstract class RowWriter
 
     public long Rows { get; private set; }
 
+    /// <summary>True to omit what the format cannot hold, where a value remains. Otherwise, such a row is rejected.</summary>
+    public bool AllowsLoss { get; set; }
+
     /// <summary>Warnings about data that the format omits.</summary>
     public virtual IEnumerable<string> Warnings => [];
 

@@ -11,6 +11,9 @@ internal interface IRecordSource : IAsyncDisposable
     /// <summary>True if the source prints every failure itself, through <see cref="SourceItem.OnFailure"/>.</summary>
     bool ReportsFailures => false;
 
+    /// <summary>True if a repeated key is a newer state of the same key, and not another record.</summary>
+    bool HasUniqueKeys => false;
+
     /// <summary>Formats a record's location for messages, such as <c>people.csv:3</c>.</summary>
     string PlaceOf(long line);
 
@@ -38,7 +41,11 @@ internal readonly record struct SourceItem(long Line, ImportPosition End, Func<I
 
 /// <param name="Row">The key and its values.</param>
 /// <param name="Remark">A note for the user about how the record was interpreted, or null.</param>
-internal sealed record ImportRecord(KvRow Row, string? Remark = null);
+internal sealed record ImportRecord(KvRow Row, string? Remark = null)
+{
+    /// <summary>What the source has and the row lacks, as a clause; null if nothing.</summary>
+    public string? Loss { get; init; }
+}
 
 /// <summary>A position in a source. Everything before it has been imported.</summary>
 /// <param name="Lines">The number of lines in a file, or rows of a query.</param>

@@ -32,7 +32,7 @@ internal sealed record ImportOptions
     /// <summary>True if the user has confirmed that a table's first row is its header.</summary>
     public bool HasHeader { get; init; }
 
-    /// <summary>True to import an export that lacks its last record.</summary>
+    /// <summary>True to import an export that lacks its last record, or a dump that lacks its last page.</summary>
     public bool AllowsTruncated { get; init; }
 
     /// <summary>The name of the key field; null for <c>key</c> or <c>key64</c>.</summary>
@@ -41,8 +41,11 @@ internal sealed record ImportOptions
     /// <summary>Builds the key from several fields, instead of <see cref="KeyName"/>.</summary>
     public KeyTemplate? KeyTemplate { get; init; }
 
-    /// <summary>True if every field except the key is data, even if it has a reserved name such as <c>ttl</c>.</summary>
+    /// <summary>True if the fields are data, even if one is named <c>value</c>.</summary>
     public bool AsObject { get; init; }
+
+    /// <summary>The field of application data that sets the expiration time; null for none.</summary>
+    public string? ExpiryField { get; init; }
 
     public IReadOnlyList<string> IgnoredFields { get; init; } = [];
 

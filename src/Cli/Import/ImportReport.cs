@@ -39,10 +39,12 @@ internal sealed class ImportReport
 
         if (_importer.Expired > 0)
             terminal.Error.WriteLine($"Skipped {Phrases.Count(_importer.Expired, "expired record")}.");
-        if (_importer.Duplicates is { First: var (line, key) } duplicates)
+        if (_importer.Duplicates is { FirstLine: { } line } duplicates)
         {
-            terminal.Error.WriteLine($"Warning: duplicate keys: {(duplicates.IsExact ? "" : "at least ")}{duplicates.Count:N0}, "
-                + $"starting with {KvJson.Display(key)} at {_source.PlaceOf(line)}. Only the last record for each key is kept.");
+            var advice = _importer.AllowsLoss
+                ? "Only the last record for each key is kept."
+                : $"Only one record for each key is kept. Make the keys unique, or use {AllowLossOption.Name} to keep the last.";
+            terminal.Error.WriteLine($"Records with a duplicate key: {duplicates.Count:N0}, such as {_source.PlaceOf(line)}. {advice}");
         }
 
         if (state is not null && _importer.Position.Lines > 0)

@@ -34,11 +34,18 @@ internal sealed class ImportRun
         }
     }
 
+    /// <inheritdoc cref="Importer.AllowsLoss"/>
+    public bool AllowsLoss { get; init; }
+
     public async Task<ExitCode> ExecuteAsync(
         KvClient client, int writers, TimeSpan timeout, bool isJson, CancellationToken cancellationToken)
     {
         var started = _terminal.Time.GetTimestamp();
-        using var importer = new Importer(client, writers, timeout, _start, _terminal.Time) { OnPartialWrite = DeleteOutdatedState };
+        using var importer = new Importer(client, writers, timeout, _start, _terminal.Time)
+        {
+            OnPartialWrite = DeleteOutdatedState,
+            AllowsLoss = AllowsLoss,
+        };
         var isRead = false;
         var hasWholeJournals = true;
         try
@@ -72,7 +79,9 @@ internal sealed class ImportRun
                 report.Print(_terminal, isJson, isComplete ? null : _state);
         }
 
-        return importer.Failures.Count == 0 && hasWholeJournals ? ExitCode.Success : ExitCode.Failed;
+        // Some duplicates are found only after they have been written.
+        var hasLostRecords = importer.Duplicates.Count > 0 && !AllowsLoss;
+        return importer.Failures.Count == 0 && !hasLostRecords && hasWholeJournals ? ExitCode.Success : ExitCode.Failed;
     }
 
     /// <summary>The earlier position may be past a collection that this import replaces, and then fails to complete.</summary>

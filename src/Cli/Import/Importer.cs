@@ -23,6 +23,7 @@ internal sealed class Importer : IDisposable
     private readonly CancellationTokenSource _abort = new();
     private readonly SemaphoreSlim _sorts = new(SortLimit);
     private CliException? _outage;
+    private bool _hasUniqueKeys;
 
     /// <summary>The last part that was read, while more must follow. Only the reader uses it.</summary>
     private Entry? _openPart;
@@ -52,6 +53,9 @@ internal sealed class Importer : IDisposable
     /// <summary>Called before a key is replaced with the first of several parts.</summary>
     public Action? OnPartialWrite { get; init; }
 
+    /// <summary>True to write a record although data is lost. Otherwise, it fails.</summary>
+    public bool AllowsLoss { get; init; }
+
     /// <summary>The number of stored records. All parts of a collection count as one.</summary>
     public long Acknowledged => Interlocked.Read(ref _acknowledged);
 
@@ -80,6 +84,7 @@ internal sealed class Importer : IDisposable
     /// <exception cref="CliException">The source cannot be read, or no record was acknowledged for an entire timeout.</exception>
     public async Task RunAsync(IRecordSource source, CancellationToken cancellationToken)
     {
+        _hasUniqueKeys = source.HasUniqueKeys;
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _abort.Token);
         var writers = Task.WhenAll(_queues.Select(queue => WriteAllAsync(queue.Reader, either.Token)));
         try
@@ -111,6 +116,7 @@ internal sealed class Importer : IDisposable
     {
         _abort.Dispose();
         _sorts.Dispose();
+        Duplicates.Dispose();
     }
 
     private async Task ReadAllAsync(IRecordSource source, CancellationToken cancellationToken)
@@ -134,14 +140,17 @@ internal sealed class Importer : IDisposable
 
         CheckSame(skipped);
         FailOpenCollection();
+        Duplicates.FindRemaining();
     }
 
     private void NoteSkipped(SourceItem item)
     {
         try
         {
-            if (item.Parse is not null)
-                Note(item.Parse().Row);
+            if (item.Parse?.Invoke().Row is not { } row)
+                return;
+            Note(row);
+            IsDuplicate(item.Line, row, ImportedCollection.PartOf(row));
         }
         catch (FormatException)
         {
@@ -153,6 +162,22 @@ internal sealed class Importer : IDisposable
     {
         foreach (var version in row.Versions)
             JournalKeys.Add(row.Key, version.Value);
+    }
+
+    private bool IsDuplicate(long line, KvRow row, CollectionPart? part)
+    {
+        // A salvaged record is merged, and so overwrites nothing.
+        if (_hasUniqueKeys || part is { Offset: > 0 } || row.Salvaged is not null || IsJournalHead(row))
+            return false;
+        return Duplicates.Observe(line, row, isWhole: part is not { HasMore: true });
+    }
+
+    /// <exception cref="FormatException">Losses are not allowed, so the record must fail.</exception>
+    private void AcceptLoss(long line, string loss)
+    {
+        if (!AllowsLoss)
+            throw new FormatException($"{loss}; use {AllowLossOption.Name} to import it anyway");
+        Remarks.Add(line, loss);
     }
 
     /// <summary>An export repeats the head row of an actor that has deleted events meanwhile (<see cref="LateDeletions"/>).</summary>
@@ -180,7 +205,8 @@ internal sealed class Importer : IDisposable
 
         try
         {
-            var (row, remark) = item.Parse();
+            var record = item.Parse();
+            var (row, remark) = record;
             var part = ImportedCollection.PartOf(row);
             var isContinuation = part is { Offset: > 0 } && _openPart?.Row.Key.AsSpan().SequenceEqual(row.Key) == true;
             if (!isContinuation)
@@ -189,8 +215,10 @@ internal sealed class Importer : IDisposable
                 Remarks.Add(item.Line, remark);
             if (!ReservedKeys.IsInternal(row.Key) && row.Versions is not [{ ContentType: Acquire.ListedContentType }])
             {
-                if (part is not { Offset: > 0 } && !IsJournalHead(row))
-                    Duplicates.Observe(item.Line, row.Key);
+                if (record.Loss is { } loss)
+                    AcceptLoss(item.Line, loss);
+                if (IsDuplicate(item.Line, row, part))
+                    AcceptLoss(item.Line, $"the record overwrites an earlier one with the key {KvJson.Display(row.Key)}");
                 Note(row);
                 var entry = new Entry(number, item.Line, item.End, row, item.OnFailure);
                 await QueueOf(row.Key).WriteAsync(part is null ? entry : AddPart(entry, part, start), cancellationToken);
@@ -287,7 +315,7 @@ internal sealed class Importer : IDisposable
         async Task<KvResponse?> SendAsync(KvRow row)
         {
             writesBefore = Interlocked.Read(ref _writes);
-            var response = await _writer.WriteAsync(row, loss => Remarks.Add(entry.Line, loss), cancellationToken);
+            var response = await _writer.WriteAsync(row, loss => AcceptLoss(entry.Line, loss), cancellationToken);
             if (response is { IsSuccess: true })
                 Interlocked.Increment(ref _writes);
             return response;

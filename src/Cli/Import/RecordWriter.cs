@@ -15,7 +15,7 @@ internal sealed class RecordWriter
     public RecordWriter(KvClient client, TimeSpan timeout, TimeProvider time) => (_client, _timeout, _time) = (client, timeout, time);
 
     /// <param name="row">The record.</param>
-    /// <param name="onLoss">Called with a description of each part that cannot be written.</param>
+    /// <param name="onLoss">Called before any write with a description of each part that cannot be written. It may throw.</param>
     /// <param name="cancellationToken">Cancels the remaining writes.</param>
     /// <returns>The first failure or the last response; null if all values have expired.</returns>
     public async Task<KvResponse?> WriteAsync(KvRow row, Action<string> onLoss, CancellationToken cancellationToken)
@@ -50,7 +50,7 @@ internal sealed class RecordWriter
     {
         if (version is not { Value: not null, ContentType: { } type } || ContentTypeLimits.IsCarriedByHttp(type))
             return version;
-        onLoss($"the value is written without its content type '{type}', which is not a valid HTTP header value");
+        onLoss($"the value loses its content type '{type}', which is not a valid HTTP header value");
         return version with { ContentType = null };
     }
 

@@ -19,6 +19,8 @@ internal sealed class RestoredJournals(BackupChain chain, RestoreOptions options
 
     public bool HasBegunRepair { get; private set; }
 
+    public bool HasSparedKeys => _sparedKeys > 0;
+
     /// <summary>True if any entry so far belongs to a journal.</summary>
     public bool HasKeys { get; private set; }
 
@@ -46,10 +48,13 @@ internal sealed class RestoredJournals(BackupChain chain, RestoreOptions options
             return true;
         }
 
-        if (!entry.Rows.All(row => _keys.IsSpared(row.Key.Span))) return true;
+        if (!IsSpared(entry)) return true;
         _sparedKeys += entry.Rows.Count();
         return false;
     }
+
+    /// <summary>True if an entry belongs to a log that stays as it is.</summary>
+    public bool IsSpared(BackupEntry entry) => entry.Rows.All(row => _keys.IsSpared(row.Key.Span));
 
     public Task<JournalResults> RepairAsync(CancellationToken cancellation)
     {

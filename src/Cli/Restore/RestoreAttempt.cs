@@ -16,6 +16,9 @@ internal sealed class RestoreAttempt(
     private readonly RestoredJournals _journals = new(chain, options, api.ConnectToJournals(terminal, isJson));
     private readonly StoredEntries _stored = new(chain, options, api, terminal.Time.GetUtcNow().ToUnixTimeMilliseconds());
 
+    /// <summary>Receives the conflicts of the last pass over the backup.</summary>
+    public required ConflictingKeys Conflicts { get; init; }
+
     /// <summary>The repair of a journal changes restored keys, which a repeated restore would take for conflicts.</summary>
     private string HowToRepeat =>
         $"The restore is incomplete. Run the same command again, choosing the backup with --id {chain.Manifest.Id}"
@@ -25,13 +28,18 @@ internal sealed class RestoreAttempt(
     /// <param name="cancellation">Cancels the restore.</param>
     public async Task<RestoreReport> RunAsync(RestoreResponse restore, CancellationToken cancellation)
     {
-        var report = new RestoreReport(chain.Manifest.Id, options) { IsRepeat = restore.IsRepeat == true, Local = chain.Manifest.Local };
+        var report = new RestoreReport(chain.Manifest.Id, options, Conflicts)
+        {
+            IsRepeat = restore.IsRepeat == true,
+            Local = chain.Manifest.Local,
+        };
         if (options.SkipExisting) await _journals.SpareIntactLogsAsync(cancellation);
         if (!options.IsDryRun && restore.Parts is [_, ..] parts) await FindStoredAsync(parts, cancellation);
         // The node would reject a conflict anyway, but only after it has stored the chunks before it.
         if (options.IsDryRun || (report.IsRepeat && options.RejectsConflicts))
             report = await CompareAsync(report, canCompare: restore.IsRepeat is not null, cancellation);
         if (!options.IsDryRun) report = await LoadAsync(report, cancellation);
+        if (_journals.HasSparedKeys && restore.IsRepeat is not null) report = await CompareSparedLogsAsync(report, cancellation);
         return _journals.Describe(report);
     }
 
@@ -43,12 +51,13 @@ internal sealed class RestoreAttempt(
 
     private async Task<RestoreReport> CompareAsync(RestoreReport report, bool canCompare, CancellationToken cancellation)
     {
-        var upload = new RestoreUpload(chain, options, canCompare ? api.CompareAsync : CountAsync, (_, _) => Task.CompletedTask)
+        Conflicts.Clear();
+        var upload = new RestoreUpload(chain, options, canCompare ? CompareChunkAsync : CountAsync, (_, _) => Task.CompletedTask)
         {
             Selects = entry => options.Selects(entry) && (!options.IsDryRun || _journals.Admits(entry)) && !_stored.Contains(entry),
         };
         await upload.ShowAsync(terminal, isJson, "compared", cancellation);
-        var totals = await new CollectionComparer(chain, api).DecideAsync(upload.Totals, cancellation);
+        var totals = await DecideAsync(upload.Totals, cancellation);
         if (options.RejectsConflicts && totals.Conflicts > 0)
         {
             var isInJournal = Protocol.LoadedKeys.LogOf(Encoding.UTF8.GetBytes(totals.ConflictingKey ?? "")) is not null;
@@ -63,6 +72,30 @@ internal sealed class RestoreAttempt(
             : report with { Totals = totals, Warnings = ["The node runs an earlier release, so the keys were counted but not compared."] };
     }
 
+    /// <summary>An actor that has started over after a deletion has an intact log, but other events than the backup.</summary>
+    private async Task<RestoreReport> CompareSparedLogsAsync(RestoreReport report, CancellationToken cancellation)
+    {
+        var upload = new RestoreUpload(chain, options, CompareChunkAsync, (_, _) => Task.CompletedTask)
+        {
+            Selects = entry => options.Selects(entry) && _journals.IsSpared(entry),
+        };
+        await upload.ShowAsync(terminal, isJson, "of journals compared", cancellation);
+        return report with { Totals = report.Totals with { Conflicts = report.Totals.Conflicts + upload.Totals.Conflicts } };
+    }
+
+    private async Task<RestoreChunkResponse> CompareChunkAsync(ReadOnlyMemory<byte> entries, CancellationToken cancellation) =>
+        Conflicts.Add(await api.CompareAsync(entries, cancellation));
+
+    private async Task<RestoreChunkResponse> WriteChunkAsync(long id, ReadOnlyMemory<byte> entries, CancellationToken cancellation) =>
+        Conflicts.Add(await api.WriteAsync(id, entries, cancellation));
+
+    private async Task<RestoreTotals> DecideAsync(RestoreTotals totals, CancellationToken cancellation)
+    {
+        var decided = await new CollectionComparer(chain, api).DecideAsync(totals, cancellation);
+        Conflicts.Add(totals.Undecided.Except(decided.EqualCollections));
+        return decided;
+    }
+
     private Task<RestoreChunkResponse> CountAsync(ReadOnlyMemory<byte> entries, CancellationToken cancellation)
     {
         var keys = 0;
@@ -75,7 +108,8 @@ internal sealed class RestoreAttempt(
         var id = await session.BeginAsync(cancellation);
         // The node would take a collection that has the backup's elements in other pages for a conflict.
         var equal = report.Totals.EqualCollections;
-        var upload = new RestoreUpload(chain, options, (entries, token) => api.WriteAsync(id, entries, token), session.CheckpointAsync)
+        Conflicts.Clear();
+        var upload = new RestoreUpload(chain, options, (entries, token) => WriteChunkAsync(id, entries, token), session.CheckpointAsync)
         {
             Selects = entry => options.Selects(entry) && _journals.Admits(entry) && !_stored.TrySkip(entry)
                 && (equal.IsEmpty || !entry.Rows.All(row => equal.Contains(Convert.ToBase64String(row.Key.Span)))),
@@ -84,7 +118,7 @@ internal sealed class RestoreAttempt(
         {
             var pageBytes = chain.MayHaveCollections ? await LoadPagesAsync(id, cancellation) : 0;
             await upload.ShowAsync(terminal, isJson, "restored", cancellation);
-            var totals = await new CollectionComparer(chain, api).DecideAsync(upload.Totals, cancellation);
+            var totals = await DecideAsync(upload.Totals, cancellation);
             totals = (totals with { Keys = totals.Keys + equal.Count, Bytes = totals.Bytes + pageBytes }).With(_stored.Skipped);
             var (journals, finished) = await session.FinishAsync(_journals, cancellation);
             report = report with { AlreadyRestored = _stored.Skipped.Existing };

@@ -6,8 +6,11 @@ namespace AkkaKv.Cli;
 /// <summary>The result of a completed restore or dry run.</summary>
 /// <param name="BackupId">The backup.</param>
 /// <param name="Options">The options.</param>
-internal sealed record RestoreReport(string BackupId, RestoreOptions Options)
+/// <param name="Conflicts">The keys that differ from the backup.</param>
+internal sealed record RestoreReport(string BackupId, RestoreOptions Options, ConflictingKeys Conflicts)
 {
+    private const int ShownConflicts = 20;
+
     public RestoreTotals Totals { get; init; } = new();
 
     /// <summary>The cluster's response to the last step; null for a dry run.</summary>
@@ -31,6 +34,9 @@ internal sealed record RestoreReport(string BackupId, RestoreOptions Options)
 
     public IReadOnlyList<string> Warnings { get; init; } = [];
 
+    /// <summary>True if values of the backup were not restored, or in a dry run, would not be.</summary>
+    public bool HasSkippedValues => (Options.SkipExisting && Totals.Conflicts > 0) || Totals.Damaged > 0;
+
     /// <summary>A restore with --overwrite does not look for existing keys, but its dry run does.</summary>
     private bool CountsExisting => Options.IsDryRun || !Options.Overwrite;
 
@@ -49,6 +55,7 @@ internal sealed record RestoreReport(string BackupId, RestoreOptions Options)
         if (Options.SkipExisting && Totals.Existing > 0)
             terminal.WriteLine($"Existing keys skipped: {Totals.Existing:N0}, of which {Totals.Conflicts:N0} differ from the backup");
         else if (Totals.Conflicts > 0) terminal.WriteLine($"Keys whose current value would be lost: {Totals.Conflicts:N0}");
+        PrintConflicts(terminal);
         if (Totals.Collections > 0) terminal.WriteLine($"Redis collections among the restored keys: {Totals.Collections:N0}");
         if (Totals.Expired > 0) terminal.WriteLine($"Expired keys skipped: {Totals.Expired:N0}");
         if (Totals.Locks > 0) terminal.WriteLine($"Held locks skipped: {Totals.Locks:N0}");
@@ -73,6 +80,7 @@ internal sealed record RestoreReport(string BackupId, RestoreOptions Options)
         {
             json.WriteNumber("existing", Totals.Existing);
             json.WriteNumber("conflicts", Totals.Conflicts);
+            WriteConflicts(json);
         }
 
         if (Finished is not null) json.WriteNumber("revisionFloor", Finished.RevisionFloor);
@@ -88,9 +96,37 @@ internal sealed record RestoreReport(string BackupId, RestoreOptions Options)
 
     private static string Collections(long count) => $"{count:N0} Redis {(count == 1 ? "collection" : "collections")}";
 
+    private void PrintConflicts(Terminal terminal)
+    {
+        var shown = Conflicts.Read().Take(ShownConflicts).ToList();
+        foreach (var key in shown) terminal.WriteLine($"  {KvJson.Display(key, KeyArgument.LimitBytes)}");
+        if (Totals.Conflicts > shown.Count)
+            terminal.WriteLine($"  ... and {Totals.Conflicts - shown.Count:N0} more. To list all, run it again with --dry-run --json.");
+    }
+
+    private void WriteConflicts(Utf8JsonWriter json)
+    {
+        json.WriteStartArray("conflictingKeys");
+        foreach (var key in Conflicts.Read())
+        {
+            json.WriteStartObject();
+            json.WriteBytes("key", key);
+            json.WriteEndObject();
+            if (json.BytesPending > 64 * 1024) json.Flush();
+        }
+
+        json.WriteEndArray();
+    }
+
     private IEnumerable<string> AllWarnings()
     {
         foreach (var warning in Warnings.Concat(Journals.Problems())) yield return warning;
+        if (Options.SkipExisting && Totals.Conflicts > 0)
+        {
+            yield return $"The cluster has other values than the backup in {Keys(Totals.Conflicts)}, and keeps them. If clients wrote them "
+                + "after a deletion, the earlier data is still missing. Restore such a key with --prefix KEY --overwrite.";
+        }
+
         if (Options.SkipExisting && Totals.Collections > 0)
         {
             yield return $"The restore {(Options.IsDryRun ? "would bring" : "brought")} back {Collections(Totals.Collections)}. "

@@ -11,6 +11,9 @@ namespace AkkaKv.Cli;
 /// <param name="isJson">True to show no progress.</param>
 internal sealed class RestoreRun(BackupChain chain, RestoreOptions options, RestoreApi api, Terminal terminal, bool isJson)
 {
+    /// <inheritdoc cref="RestoreAttempt.Conflicts"/>
+    public required ConflictingKeys Conflicts { get; init; }
+
     /// <exception cref="CliException">The restore has failed, or in a dry run, would fail.</exception>
     public async Task<RestoreReport> RunAsync(CancellationToken cancellation)
     {
@@ -48,7 +51,7 @@ internal sealed class RestoreRun(BackupChain chain, RestoreOptions options, Rest
         return await shared.RunAsync(joined => AttemptAsync(shared, joined), cancellation);
 
         Task<RestoreReport> AttemptAsync(IRestoreSession session, RestoreResponse restore) =>
-            new RestoreAttempt(chain, options, api, session, terminal, isJson).RunAsync(restore, cancellation);
+            new RestoreAttempt(chain, options, api, session, terminal, isJson) { Conflicts = Conflicts }.RunAsync(restore, cancellation);
     }
 
     private async Task VerifyAsync(CancellationToken cancellation)

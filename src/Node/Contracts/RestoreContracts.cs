@@ -131,6 +131,9 @@ internal sealed record RestoreChunkResponse
     [Description("One of those keys. Bytes that are not valid UTF-8 are replaced.")]
     public string? ConflictingKey { get; set; }
 
+    [Description("All of those keys, in base64, except the undecided ones. Absent if none. Earlier releases omit it.")]
+    public IReadOnlyList<string>? Conflicts64 { get; set; }
+
     [Description("The conflicting keys, in base64, whose collections may have the same elements in different pages. Absent if none.")]
     public IReadOnlyList<string>? Undecided64 { get; set; }
 

@@ -49,7 +49,7 @@ public sealed class BackupCreateCommandTests
         Assert.True(partial.ExitCode == ExitCode.Partial, partial.Error);
         Assert.True(partial.Json.GetProperty("gaps").GetProperty("unconfirmed").GetBoolean());
         await using var target = await InProcessCluster.StartAsync(1, CollectionSamples.Hocon);
-        await target.JsonAsync("backup", "restore", folder.Path, "--id", partial.Json.GetProperty("id").GetString()!);
+        await target.JsonAsync("backup", "restore", folder.Path, "--id", partial.Json.GetProperty("id").GetString()!, "--allow-loss");
         await target.SendAsync<Found>(new Get("ordinary"));
         await using var restored = await RedisNodes.ConnectAsync(target.RedisPortOf(0));
         var isOmitted = partial.Json.GetProperty("gaps").GetProperty("omitted").GetArrayLength() > 0;

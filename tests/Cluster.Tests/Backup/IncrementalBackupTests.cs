@@ -40,7 +40,7 @@ public sealed class IncrementalBackupTests(ITestOutputHelper output) : IDisposab
         (string, string)[] newer = [("k/8", "newer"), ("s/12", "newer"), ("k/10", "newer")];
         await cluster.PutAsync(newer);
         await BackUpAsync(cluster);
-        await cluster.JsonAsync("backup", "restore", _folder.Path, "--at", good, "--missing-only");
+        await cluster.JsonAsync("backup", "restore", _folder.Path, "--at", good, "--missing-only", "--allow-loss");
         foreach (var (key, value) in newer) expected[key] = value;
         Assert.Equal(expected, await cluster.RowsAsync());
 

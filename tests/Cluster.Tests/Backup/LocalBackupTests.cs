@@ -45,7 +45,7 @@ public sealed class LocalBackupTests : IDisposable
         await using var target = await InProcessCluster.StartAsync(1, CollectionSamples.Hocon);
         Assert.Contains($"The last complete one is {IdOf(complete)}", Unwrapped(await target.RunAsync("backup", "restore", _folder.Path)));
         var restored = await target.RunAsync("backup", "restore", _folder.Path, "--id", IdOf(local));
-        Assert.Equal(ExitCode.Success, restored.ExitCode);
+        Assert.Equal(ExitCode.Partial, restored.ExitCode);
         AssertStatesLimits(restored);
         await target.SendAsync<Found>(new Get("during"));
         await target.SendAsync<NotFound>(new Get("before"));
@@ -78,7 +78,7 @@ public sealed class LocalBackupTests : IDisposable
         var backup = await BackUpAsync(cluster, "unconfirmed");
 
         await using var target = await InProcessCluster.StartAsync(1, CollectionSamples.Hocon);
-        await target.JsonAsync("backup", "restore", _folder.Path, "--id", IdOf(backup));
+        await target.JsonAsync("backup", "restore", _folder.Path, "--id", IdOf(backup), "--allow-loss");
         await target.SendAsync<Found>(new Get("during"));
         Assert.Equal(collections, await DescribeAsync(target));
         foreach (var (account, count) in acknowledged.Index())
@@ -116,10 +116,10 @@ public sealed class LocalBackupTests : IDisposable
         Assert.Empty(alone.GetProperty("local").GetProperty("omitted").EnumerateArray());
         Assert.All([requested, withMajority, alone], backup => Assert.False(backup.TryGetProperty("parentId", out _)));
         await using var target = await InProcessCluster.StartAsync(1, CollectionSamples.Hocon);
-        await target.JsonAsync("backup", "restore", _folder.Path, "--id", IdOf(alone));
+        await target.JsonAsync("backup", "restore", _folder.Path, "--id", IdOf(alone), "--allow-loss");
         await target.SendAsync<Found>(new Get("before"));
         Assert.Equal(collections, await DescribeAsync(target));
-        await target.JsonAsync("backup", "restore", _folder.Path, "--id", IdOf(withMajority), "--overwrite");
+        await target.JsonAsync("backup", "restore", _folder.Path, "--id", IdOf(withMajority), "--overwrite", "--allow-loss");
         Assert.Equal(collections, await DescribeAsync(target));
         Assert.Equal(ExitCode.Failed, (await target.RunAsync("backup", "create", _folder["other"], "--local")).ExitCode);
     }
@@ -148,14 +148,14 @@ public sealed class LocalBackupTests : IDisposable
         var omitted = OmittedIn(created.Json);
         Assert.Equal(["redis/0/paged:list", $"redis/0/{renamed}"], omitted);
         await using var target = await InProcessCluster.StartAsync(1, CollectionSamples.Hocon);
-        var restored = await target.JsonAsync("backup", "restore", _folder.Path, "--id", IdOf(created.Json));
+        var restored = await target.JsonAsync("backup", "restore", _folder.Path, "--id", IdOf(created.Json), "--allow-loss");
         Assert.Equal(omitted, OmittedIn(restored));
         Assert.Contains(renamed, restored.GetProperty("warnings")[0].GetString(), StringComparison.Ordinal);
         Assert.Equal(await DescribeAsync(cluster, "[sp]*"), await DescribeAsync(target, "[spr]*"));
 
         var next = await BackUpAsync(cluster, "unconfirmed", "--local");
         Assert.Empty(OmittedIn(next));
-        await target.JsonAsync("backup", "restore", _folder.Path, "--id", IdOf(next), "--overwrite");
+        await target.JsonAsync("backup", "restore", _folder.Path, "--id", IdOf(next), "--overwrite", "--allow-loss");
         Assert.Equal(await DescribeAsync(cluster), await DescribeAsync(target));
 
         static Token TokenOf(string key) => Token.Of(Encoding.UTF8.GetBytes($"redis/0/{key}"));
@@ -182,7 +182,7 @@ public sealed class LocalBackupTests : IDisposable
         await using var target = await InProcessCluster.StartAsync(1);
         var restored = await target.RunAsync("backup", "restore", _folder.Path, "--id", IdOf(backup));
 
-        Assert.True(restored.ExitCode == ExitCode.Success, restored.Error);
+        Assert.True(restored.ExitCode == ExitCode.Partial, restored.Error);
         Assert.Contains("Ended before a gap: 1 actor ('gap')", restored.Text, StringComparison.Ordinal);
         Assert.DoesNotContain("Gaps are normal", restored.Text, StringComparison.Ordinal);
         Assert.Contains("persistent actors may lack acknowledged events", Unwrapped(restored), StringComparison.Ordinal);

@@ -77,7 +77,7 @@ public sealed class CollectionBackupTests(CollectionNodes nodes) : IClassFixture
         await Restored.ListRightPushAsync("paged:list", "later");
         Assert.Contains("NotEmpty", (await _target.RunAsync("backup", "restore", _folder["backups"], "--json")).Error, StringComparison.Ordinal);
         await Restored.KeyDeleteAsync("paged:set");
-        await RestoreAsync("--skip-existing");
+        await RestoreAsync("--skip-existing", "--allow-loss");
         Assert.Equal((31, 30), ((await Restored.ListRangeAsync("paged:list")).Length, (await Restored.SetMembersAsync("paged:set")).Length));
         await RestoreAsync("--overwrite");
 

@@ -60,7 +60,7 @@ public sealed class CollectionRestoreTests : IAsyncLifetime, IDisposable
         // Keys that the restore skips are no obstacle.
         await Redis.StringSetAsync("cache:paged", "value");
         await Redis.StringSetAsync("cache:small", "value");
-        Assert.Contains("strong in the backup, but ordinary", WarningsOf(await RestoreAsync("--missing-only")), StringComparison.Ordinal);
+        Assert.Contains("strong in the backup, but ordinary", WarningsOf(await RestoreAsync("--missing-only", "--allow-loss")), StringComparison.Ordinal);
 
         await SetRuleAsync("cache:", "strong");
         await RestoreAsync("--overwrite");
@@ -90,7 +90,7 @@ public sealed class CollectionRestoreTests : IAsyncLifetime, IDisposable
 
         await _cluster.JsonAsync("cluster", "commit", "--strict", "--timeout", "90s");
         await SendWithoutChecksAsync("redis/0/f:");
-        Assert.Equal(6, (await _cluster.JsonAsync("export", _folder["keys.jsonl"])).GetProperty("records").GetInt32());
+        Assert.Equal(6, (await _cluster.JsonAsync("export", _folder["keys.jsonl"], "--allow-loss")).GetProperty("records").GetInt32());
 
         await SetRuleAsync("f:", "strong");
         await Redis.ExecuteAsync("FLUSHDB");
@@ -139,7 +139,8 @@ public sealed class CollectionRestoreTests : IAsyncLifetime, IDisposable
         await Redis.ListRightPopLeftPushAsync("reordered", "reordered");
         await Redis.SortedSetAddAsync("rescored", Jobs[30], 2);
         await Redis.HashSetAsync("paged:hash", "", "changed");
-        Assert.Equal(3, (await RestoreAsync("--missing-only", "--dry-run")).GetProperty("conflicts").GetInt32());
+        var compared = await RestoreAsync("--missing-only", "--dry-run", "--allow-loss");
+        Assert.Equal((3, 3), (compared.GetProperty("conflicts").GetInt32(), compared.GetProperty("conflictingKeys").GetArrayLength()));
     }
 
     private static string WarningsOf(JsonElement report) => string.Join('\n', report.GetProperty("warnings").EnumerateArray());

@@ -82,16 +82,16 @@ internal sealed class RestoreDeletedKeys : RestoreProcedure
     {
         scenario.Expect(ProcedureEffect.RolledBack, await BackUpAsync(scenario));
         await DeleteByPrefix.DeleteAsync(scenario);
-        await RestoreAsync(scenario, "--missing-only");
+        await RestoreAsync(scenario, "--missing-only", "--allow-loss");
     }
 }
 
-/// <summary>With <c>--missing-only</c>, the applications can keep running, although keys that they have deleted come back.</summary>
+/// <summary>With <c>--missing-only</c>, running applications keep their writes, although keys that they have deleted come back.</summary>
 internal sealed class RestoreWhileWriting : RestoreProcedure
 {
     public override async Task RunAsync(Scenario scenario)
     {
         await BackUpAsync(scenario);
-        await scenario.WhileWritingAsync(() => RestoreAsync(scenario, "--missing-only"));
+        await scenario.WhileWritingAsync(() => RestoreAsync(scenario, "--missing-only", "--allow-loss"));
     }
 }

@@ -61,7 +61,7 @@ public sealed class RestoreSafetyTests(BackupClusters clusters) : IClassFixture<
         _user.IsEarlierRelease = false;
         var skipped = await RestoreAsync("--skip-existing");
         Assert.Equal(new Dictionary<string, string>(_backedUp) { [key] = "new" }, await _user.Cluster.RowsAsync());
-        Assert.Equal(1, skipped.Json.GetProperty("conflicts").GetInt32());
+        Assert.Equal((ExitCode.Partial, 1), (skipped.ExitCode, skipped.Json.GetProperty("conflicts").GetInt32()));
         // A retried chunk finds the keys that its first attempt has stored.
         Assert.InRange(skipped.Json.GetProperty("existing").GetInt32(), before.Count, before.Count + _user.RetriedKeys);
     }

@@ -8,7 +8,9 @@ namespace AkkaKv.Cli;
 /// <param name="options">The command-line options.</param>
 /// <param name="time">The clock for TTLs.</param>
 /// <param name="notices">Receives notices about how the file is interpreted.</param>
-internal sealed class FileRecords(InputText input, string name, ImportOptions options, TimeProvider time, ImportNotices notices)
+/// <param name="pages">Follows the pages of a dump.</param>
+internal sealed class FileRecords(
+    InputText input, string name, ImportOptions options, TimeProvider time, ImportNotices notices, DumpPages pages)
 {
     /// <summary>Reads the file without using its records. Invalid text records are no failure, because the import reports them.</summary>
     /// <exception cref="CliException">The file must not be imported.</exception>
@@ -20,7 +22,10 @@ internal sealed class FileRecords(InputText input, string name, ImportOptions op
         {
             var layout = DetectLayout();
             // JSON cannot contain binary data, so lines are enough to find it, and a syntax error does not end the search.
-            if (layout.Kind == RecordLayout.JsonText) layout = new FileLayout(RecordLayout.JsonLines);
+            // A dump must be parsed, because only its end tells whether it is complete.
+            var isDump = options.Dialect == JsonDialect.DynamoDb || JsonTextReader.IsEnvelope(input.Text.Head);
+            if (layout.Kind == RecordLayout.JsonText && (!isDump || options.AllowsTruncated))
+                layout = new FileLayout(RecordLayout.JsonLines);
             await foreach (var _ in ReadAsync(layout, cancellationToken))
                 hasItems = true;
         }
@@ -96,7 +101,7 @@ internal sealed class FileRecords(InputText input, string name, ImportOptions op
     private async IAsyncEnumerable<SourceItem> ReadJsonTextAsync(
         RecordFields rules, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        await foreach (var (line, json, end) in new JsonTextReader(input.Text, name, options, notices).ReadAsync(cancellationToken))
+        await foreach (var (line, json, end) in new JsonTextReader(input.Text, name, options, pages).ReadAsync(cancellationToken))
             yield return new SourceItem(line, end, () => JsonRecord.Parse(json, rules));
     }
 }

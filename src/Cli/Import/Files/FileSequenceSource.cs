@@ -32,12 +32,14 @@ internal sealed class FileSequenceSource(IReadOnlyList<string> paths, ImportOpti
 
     public async IAsyncEnumerable<SourceItem> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
+        var pages = new DumpPages();
         foreach (var path in paths)
         {
             await using var file = Open(path);
-            await file.CheckAsync(cancellationToken);
+            await file.CheckAsync(pages, cancellationToken);
         }
 
+        pages.RequireComplete(options);
         var end = default(ImportPosition);
         var hash = 0UL;
         foreach (var path in paths)
@@ -47,7 +49,7 @@ internal sealed class FileSequenceSource(IReadOnlyList<string> paths, ImportOpti
             hash = XxHash3.HashToUInt64(Encoding.UTF8.GetBytes($"{end.Bytes} {Path.GetFileName(path)}"), (long)hash);
 
             await using var file = Open(path);
-            await foreach (var item in file.ReadCheckedAsync(cancellationToken))
+            await foreach (var item in file.ReadCheckedAsync(pages, cancellationToken))
             {
                 end = new ImportPosition(linesBefore + item.End.Lines, item.End.Bytes, hash);
                 yield return item with { Line = linesBefore + item.Line, End = end };

@@ -34,17 +34,21 @@ internal sealed class FileSource : IRecordSource
 
     public async IAsyncEnumerable<SourceItem> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        await CheckAsync(cancellationToken);
-        await foreach (var item in ReadCheckedAsync(cancellationToken))
+        var pages = new DumpPages();
+        await CheckAsync(pages, cancellationToken);
+        pages.RequireComplete(_options);
+        await foreach (var item in ReadCheckedAsync(pages, cancellationToken))
             yield return item;
+        pages.RequireComplete(_options);
     }
 
     /// <summary>Reads a file that has passed <see cref="CheckAsync"/>.</summary>
-    public async IAsyncEnumerable<SourceItem> ReadCheckedAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<SourceItem> ReadCheckedAsync(
+        DumpPages pages, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         _bytes.Rewind();
         await using var text = await OpenAsync(cancellationToken);
-        await foreach (var item in new FileRecords(text, _name, _options, _time, _notices).ReadAsync(cancellationToken))
+        await foreach (var item in new FileRecords(text, _name, _options, _time, _notices, pages).ReadAsync(cancellationToken))
             yield return item;
     }
 
@@ -55,17 +59,18 @@ internal sealed class FileSource : IRecordSource
     }
 
     /// <exception cref="CliException">The file must not be imported.</exception>
-    public async Task CheckAsync(CancellationToken cancellationToken)
+    public async Task CheckAsync(DumpPages pages, CancellationToken cancellationToken)
     {
         await _bytes.FillAsync(_time, cancellationToken);
         try
         {
             await using var text = await OpenAsync(cancellationToken);
-            await new FileRecords(text, _name, _options, _time, new ImportNotices(_ => { })).CheckAsync(cancellationToken);
+            await new FileRecords(text, _name, _options, _time, new ImportNotices(_ => { }), pages).CheckAsync(cancellationToken);
         }
         catch (PreviewEndedException)
         {
             // The rest of the pipe is checked while it is imported.
+            pages.BeginPage();
         }
     }
 

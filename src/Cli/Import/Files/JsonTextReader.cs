@@ -20,7 +20,7 @@ internal sealed class JsonTextReader
     private readonly Stream _stream;
     private readonly string _name;
     private readonly ImportOptions _options;
-    private readonly ImportNotices _notices;
+    private readonly DumpPages _pages;
     private byte[] _buffer = new byte[64 * 1024];
     private int _start;
     private int _end;
@@ -35,8 +35,8 @@ internal sealed class JsonTextReader
     private long _line = 1;
     private long _offset;
 
-    public JsonTextReader(Stream stream, string name, ImportOptions options, ImportNotices notices) =>
-        (_stream, _name, _options, _notices) = (stream, name, options, notices);
+    public JsonTextReader(Stream stream, string name, ImportOptions options, DumpPages pages) =>
+        (_stream, _name, _options, _pages) = (stream, name, options, pages);
 
     private enum Place
     {
@@ -100,7 +100,7 @@ internal sealed class JsonTextReader
                     break;
                 (done, state) = ((int)reader.BytesConsumed, reader.CurrentState);
                 if (place == Place.Continuation && reader.TokenType is not (JsonTokenType.False or JsonTokenType.Null))
-                    _notices.Add($"Warning: {_name} contains an incomplete dump. Import all its pages, or dump again without a limit.");
+                    _pages.ExpectNextPage(_name);
                 if (place != Place.Record)
                     continue;
                 line = _line + _buffer.AsSpan(_start, at).Count((byte)'\n');
@@ -117,7 +117,7 @@ internal sealed class JsonTextReader
                 ExitCode.Failed,
                 $"{_name}:{exception.LineNumber + 1} is not valid JSON: "
                 + $"{JsonRecord.Reason(exception, _buffer.AsSpan(_start, _end - _start), _state)}.",
-                "The rest of the file was not imported. Fix the error and import it again.",
+                "Nothing after it was imported. Fix the error and import it again.",
                 "BadInput");
         }
 
@@ -168,6 +168,8 @@ internal sealed class JsonTextReader
             _isInEnvelope = _isInBatchWrite;
         }
 
+        if (_isInEnvelope)
+            _pages.BeginPage();
         return _isInEnvelope ? Place.Container : Place.Record;
     }
 

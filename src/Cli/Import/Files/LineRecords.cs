@@ -61,12 +61,15 @@ internal static class LineRecords
     private static ImportRecord ParsePlain(ReadOnlyMemory<byte> line, FileLayout layout)
     {
         string? remark = null;
+        string? loss = null;
         if (line.Span is [.., (byte)'\r'])
         {
             if (layout.EndsInReturns || layout.IsText)
                 line = line[..^1];
-            if (!layout.EndsInReturns)
-                remark = $"the carriage return at the end of the line is {(layout.IsText ? "not " : "")}treated as part of the value";
+            if (!layout.EndsInReturns && layout.IsText)
+                loss = "the value loses its final carriage return, which other lines lack and --format tsv would keep";
+            else if (!layout.EndsInReturns)
+                remark = "the carriage return at the end of the line is treated as part of the value";
         }
 
         if (layout.IsText && !Utf8.IsValid(line.Span))
@@ -76,6 +79,6 @@ internal static class LineRecords
             throw new FormatException($"there is no separator {KvJson.Display(layout.Separator)} in the line");
         var key = RecordFields.CheckKey(line[..cut].ToArray());
         var value = line[(cut + layout.Separator!.Length)..].ToArray();
-        return new ImportRecord(new KvRow(key, [new KvVersion(value, Version: null, ContentType: null)]), remark);
+        return new ImportRecord(new KvRow(key, [new KvVersion(value, Version: null, ContentType: null)]), remark) { Loss = loss };
     }
 }

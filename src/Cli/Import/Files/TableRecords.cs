@@ -202,14 +202,6 @@ internal sealed class TableRecords
         if (_rules.Options.HasHeader || !keyNames.All(name => uint.TryParse(name, out var position) && position <= names.Count))
             return;
 
-        // This is the header that pandas writes for unnamed columns.
-        var positions = names.SkipWhile(name => name.Length == 0).Index();
-        if (positions.All(column => column.Item == column.Index.ToString(CultureInfo.InvariantCulture)))
-        {
-            _notices.Add($"Warning: {_name}:{line} is taken for a header that numbers the columns. If it is a record, use --columns.");
-            return;
-        }
-
         throw new CliException(
             ExitCode.Failed,
             $"{_name}:{line} has a cell \"{keyNames[0]}\", but may be a record instead of a header. Columns are selected by name.",

@@ -13,13 +13,13 @@ internal static class ForeignRecord
 
     /// <summary>Converts another store's fields to AkkaKv's. Returns any other record unchanged.</summary>
     /// <exception cref="FormatException">The record has another store's fields, but their content is invalid.</exception>
-    public static List<Field> Translate(List<Field> fields, ImportNotices? notices, ref string? remark)
+    public static List<Field> Translate(List<Field> fields, ImportNotices? notices, ref string? remark, ref string? loss)
     {
         if (Has(fields, "create_revision") && Has(fields, "mod_revision"))
         {
             notices?.Add("Detected an etcd dump: keys and values are decoded from base64.");
             if (fields.Any(field => field.Name == "lease" && field.Text != "0"))
-                remark = "etcd dumps omit lease expiration times; the value will not expire";
+                loss = "etcd dumps omit the expiration times of leases, so the value never expires";
             return Decode("etcd", Without(fields, EtcdFields), isKeyEncoded: true);
         }
 
@@ -27,7 +27,7 @@ internal static class ForeignRecord
         {
             notices?.Add("Detected a Consul export: values are decoded from base64. For other data, use --ignore flags or --as-object.");
             if (fields.Any(field => Is(field, "flags") && field.Text != "0"))
-                remark = "Consul flags are not imported";
+                loss = "the value loses its Consul flags";
             return Decode("Consul", Without(fields, ConsulFields), isKeyEncoded: false);
         }
 
@@ -36,7 +36,7 @@ internal static class ForeignRecord
             notices?.Add("Detected redis-dump output: db, type and size are not stored. For other data, use --as-object.");
             if (fields.Exists(field => Is(field, "db") && field.Text != "0"))
             {
-                notices?.Add("Warning: all Redis databases are merged, so keys with the same name overwrite each other. "
+                notices?.Add("All Redis databases are merged, so their keys must be distinct. "
                     + "To import a single database, dump it with redis-dump -d NUMBER.");
             }
 

@@ -109,8 +109,9 @@ internal static class JsonRecord
         var fields = ReadFields(json, rules);
         if (rules.HasValue(fields.Select(field => field.Name)) || fields.RemoveAll(field => field.Name == "siblings") == 0)
         {
-            var record = rules.ToRecord(ForeignRecord.Translate(fields, rules.Notices, ref remark));
-            return record with { Remark = record.Remark ?? remark };
+            string? loss = null;
+            var record = rules.ToRecord(ForeignRecord.Translate(fields, rules.Notices, ref remark, ref loss));
+            return record with { Remark = record.Remark ?? remark, Loss = loss };
         }
 
         var key = rules.ReadKey(fields);

@@ -5,7 +5,7 @@ namespace AkkaKv.Cli;
 /// <summary>
 /// Converts named fields from any source to records, following the rules in <c>docs/reference/import-formats.md</c>. A record has a key, a
 /// value, and optionally a content type and an expiration time. Other fields are an error, unless <see cref="TakesObjects"/> is set and
-/// there is no value field; they are then combined into one JSON object.
+/// there is no value field. The fields are then a document, which is stored whole as one JSON object.
 /// </summary>
 internal sealed class RecordFields
 {
@@ -18,6 +18,7 @@ internal sealed class RecordFields
 
     private const string Ignored = "ignored";
     private const string KeyPart = "key part";
+    private const string ChosenExpiry = "expiry field";
     private const int RolesLimit = 1000;
 
     private readonly TimeProvider _time;
@@ -62,6 +63,8 @@ internal sealed class RecordFields
             throw MissingKeyPart(missing);
         if (!HasKey(names))
             throw new FormatException(MissingKey);
+        if (Options.ExpiryField is { } expiry && !names.Any(name => IsSame(name, expiry)))
+            throw new FormatException($"\"{expiry}\" of --expiry-field is missing");
         if (HasValue(names) || !TakesObjects)
             RejectOthers(names.Zip(roles).Where(column => column.Second is null).Select(column => column.First));
         if (!TakesObjects && !HasValue(names))
@@ -99,18 +102,17 @@ internal sealed class RecordFields
     public KvVersion ReadVersion(IReadOnlyList<Field> fields, ref string? remark)
     {
         var value = ReadBytes(fields, "value");
-        var others = fields.Where(field => RoleOf(field.Name) is null).ToList();
         var isDeleted = Find(fields, "deleted") switch
         {
             null or { Type: FieldType.Json, Text: "false" } => false,
             { Type: FieldType.Json, Text: "true" } => true,
             _ => throw new FormatException("\"deleted\" is not true or false; store it with --as-object or omit it with --ignore deleted"),
         };
-        if (value is not null || isDeleted || !TakesObjects)
-            RejectUnknown(others);
-        else if (others.Count > 0 || Options.AsObject || Options.KeyTemplate is not null)
-            value = Field.OfObject("value", fields.Where(IsStoredInObject));
-        ReportOmitted(fields, isApplicationData: others.Count > 0 || KeyName is not null);
+        if (value is null && !isDeleted && TakesObjects && IsDocument(fields))
+            return ReadDocument(fields, ref remark);
+        RejectUnknown(fields);
+        RejectMisreadFields(fields);
+        ReportMetadata(fields);
         if (isDeleted)
             return new KvVersion(null, null, null);
         if (value is not { } given)
@@ -120,17 +122,29 @@ internal sealed class RecordFields
 
         var contentType = Find(fields, "contentType") is { IsEmpty: false } type ? TextOf(type) : null;
         var isStructure = given is { Type: FieldType.Json, Bytes: [(byte)'{' or (byte)'[', ..] };
-        var (expiresAt, isRelative) = ReadExpiry(fields, ref remark);
+        var (expiresAt, isRelative) = Options.ExpiryField is null ? ReadExpiry(fields, ref remark) : ReadChosenExpiry(fields, ref remark);
         contentType ??= isStructure ? JsonType : null;
         return new KvVersion(given.Bytes, null, contentType, expiresAt) { IsExpiryRelative = isRelative };
     }
 
-    /// <summary>A template's fields are stored too, because a composite key cannot always be split again.</summary>
-    private bool IsStoredInObject(Field field) => RoleOf(field.Name) switch
+    /// <summary>A lone key is more likely a mistake than a document.</summary>
+    private bool IsDocument(IReadOnlyList<Field> fields) =>
+        Options.AsObject || fields.Any(field => RoleOf(field.Name) is not ("key" or "key64" or Ignored));
+
+    private KvVersion ReadDocument(IReadOnlyList<Field> fields, ref string? remark)
     {
-        null => true,
-        KeyPart => !Options.IgnoredFields.Any(ignored => IsSame(field.Name, ignored)),
-        _ => false,
+        if (Options.ExpiryField is null && (Find(fields, "expiresAt") ?? Find(fields, "ttl")) is { Name: var name })
+            Notices?.Add($"\"{name}\" is stored in the value. To let it set the expiration time too, use --expiry-field.");
+        var document = Field.OfObject("value", fields.Where(IsStoredInDocument));
+        var (expiresAt, isRelative) = ReadChosenExpiry(fields, ref remark);
+        return new KvVersion(document.Bytes, null, JsonType, expiresAt) { IsExpiryRelative = isRelative };
+    }
+
+    /// <summary>The fields that the user has chosen for the key are stored too, because the document's readers expect them.</summary>
+    private bool IsStoredInDocument(Field field) => RoleOf(field.Name) switch
+    {
+        "key" or "key64" when KeyName is null => false,
+        _ => !Options.IgnoredFields.Any(ignored => IsSame(field.Name, ignored)),
     };
 
     private byte[] ReadKeyPart(IReadOnlyList<Field> fields, string name)
@@ -158,6 +172,22 @@ internal sealed class RecordFields
         Find(fields, "expiresAt") is { IsEmpty: false } end ? (ExpiryTime.At(end, _time.GetUtcNow(), ref remark), false)
         : Find(fields, "ttl") is { IsEmpty: false } rest ? ExpiryTime.After(rest, _time.GetUtcNow(), Notices)
         : (null, false);
+
+    /// <summary>Returns the expiration time from the field that the user has chosen, if any.</summary>
+    private (DateTimeOffset? Time, bool IsRelative) ReadChosenExpiry(IReadOnlyList<Field> fields, ref string? remark)
+    {
+        if (Options.ExpiryField is not { } name)
+            return (null, false);
+        if (fields.Where(field => IsSame(field.Name, name)).ToList() is not [{ IsEmpty: false } chosen])
+        {
+            Notices?.Add($"Records without \"{name}\" do not expire.");
+            return (null, false);
+        }
+
+        return name.EndsWith("ttl", StringComparison.OrdinalIgnoreCase)
+            ? ExpiryTime.After(chosen, _time.GetUtcNow(), Notices)
+            : (ExpiryTime.At(chosen, _time.GetUtcNow(), ref remark), false);
+    }
 
     /// <summary>Returns the named field or its decoded base64 variant (suffix <c>64</c>), or null if neither exists.</summary>
     private Field? ReadBytes(IReadOnlyList<Field> fields, string name)
@@ -207,6 +237,8 @@ internal sealed class RecordFields
             return KeyPart;
         if (IsSame(name, KeyName))
             return "key";
+        if (IsSame(name, Options.ExpiryField))
+            return ChosenExpiry;
         if (Options.IgnoredFields.Any(ignored => IsSame(name, ignored)))
             return Ignored;
 
@@ -236,21 +268,40 @@ internal sealed class RecordFields
         throw new FormatException($"unknown field {shown}{suggestion}; store all fields with --as-object or omit it with --ignore {shown}");
     }
 
-    /// <summary>Reports fields that might be application data but are not stored in the value.</summary>
-    private void ReportOmitted(IReadOnlyList<Field> fields, bool isApplicationData)
+    /// <summary>Rejects application data that has the name of a record's field, and so would not be stored.</summary>
+    private void RejectMisreadFields(IReadOnlyList<Field> fields)
     {
+        var hasOwnNames = KeyName is not null && !TemplateFields.Append(KeyName).Any(name => IsSame(name, "key"));
         foreach (var field in fields)
         {
-            var treatment = RoleOf(field.Name) switch
-            {
-                "ttl" or "expiresAt" when isApplicationData => "sets the expiration time",
-                "contentType" when isApplicationData => "sets the content type",
-                { } role and not "deleted" when Metadata.Contains(role) => "is treated as AkkaKv metadata",
-                _ => null,
-            };
-            if (treatment is not null)
-                Notices?.Add($"\"{field.Name}\" {treatment} and is not stored in the value. If it is application data, use --as-object.");
+            var role = RoleOf(field.Name);
+            if (role is "ttl" or "expiresAt" && (hasOwnNames || Options.ExpiryField is not null))
+                throw Misread(field, "may be data; let it set the expiration time with --expiry-field,");
+            if (!IsValidMetadata(role, field))
+                throw Misread(field, "is not AkkaKv metadata;");
         }
+    }
+
+    private static FormatException Misread(Field field, string problem)
+    {
+        var shown = KvJson.Display(Encoding.UTF8.GetBytes(field.Name));
+        return new FormatException($"{shown} {problem} store all fields with --as-object, or omit it with --ignore {shown}");
+    }
+
+    /// <summary>False if the field has the name of metadata, but a value that no node writes.</summary>
+    private static bool IsValidMetadata(string? role, Field field) => role switch
+    {
+        "version" => field is { Type: FieldType.Text, Text: var text } && (text is ['[', .., ']'] || text.All(char.IsAsciiDigit)),
+        "etag" or "context" => field.Type == FieldType.Text,
+        "sloppy" or "servedRemotely" => field is { Type: FieldType.Json, Text: "true" or "false" },
+        "status" => field is { Type: FieldType.Number, Text: "200" or "300" },
+        _ => true,
+    };
+
+    private void ReportMetadata(IReadOnlyList<Field> fields)
+    {
+        foreach (var field in fields.Where(field => RoleOf(field.Name) is { } role and not "deleted" && Metadata.Contains(role)))
+            Notices?.Add($"\"{field.Name}\" is treated as AkkaKv metadata and is not stored. If it is application data, use --as-object.");
     }
 
     private IReadOnlyList<string> TemplateFields => Options.KeyTemplate?.FieldNames ?? [];

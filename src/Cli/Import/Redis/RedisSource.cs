@@ -28,6 +28,8 @@ internal sealed class RedisSource(
 
     public bool ReportsFailures => true;
 
+    public bool HasUniqueKeys => true;
+
     public string PlaceOf(long line) => $"record {line}";
 
     public async IAsyncEnumerable<SourceItem> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken)

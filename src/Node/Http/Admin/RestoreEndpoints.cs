@@ -289,6 +289,7 @@ internal static class RestoreEndpoints
         var (chunk, existing) = outcome;
         var conflicts = existing.Where(key => key.IsConflict).OrderBy(key => key.IsUndecided).ToList();
         var undecided = conflicts.Where(key => key.IsUndecided).Select(key => Convert.ToBase64String(key.Key.Span)).ToList();
+        var decided = conflicts.Where(key => !key.IsUndecided).Select(key => Convert.ToBase64String(key.Key.Span)).ToList();
         return new RestoreChunkResponse
         {
             Keys = chunk.Rows.Count,
@@ -297,6 +298,7 @@ internal static class RestoreEndpoints
             Existing = existing.Count,
             Conflicts = conflicts.Count,
             ConflictingKey = conflicts is [var first, ..] ? Encoding.UTF8.GetString(first.Key.Span) : null,
+            Conflicts64 = decided.Count > 0 ? decided : null,
             Undecided64 = undecided.Count > 0 ? undecided : null,
             Collections = chunk.Collections.Count,
             ExistingCollections = chunk.Collections.Intersect(existing.Select(key => key.Row)).Count(),

@@ -221,7 +221,7 @@ internal sealed class BackupModel(BackupOperator user, Random random)
         var run = await user.RestoreAsync(io ?? Fault.None, requests ?? Fault.None, choice.Options);
 
         _history.Add($"restore {string.Join(' ', choice.Options)} (I/O: {io}; requests: {requests}): {run.ExitCode} {run.Text}{run.Error}".TrimEnd());
-        var (after, succeeded, isFaultless) = (await user.Cluster.RowsAsync(), run.ExitCode == ExitCode.Success, (io ?? requests) is null);
+        var (after, succeeded, isFaultless) = (await user.Cluster.RowsAsync(), run.ExitCode is ExitCode.Success or ExitCode.Partial, (io ?? requests) is null);
         Require(!succeeded || choice.At is null || run.Json.GetProperty("id").GetString() == backup?.Id, "--at chose another backup than the last one.");
         var isComplete = true;
         foreach (var key in Keys)
@@ -248,6 +248,8 @@ internal sealed class BackupModel(BackupOperator user, Random random)
             Require(backup is { IsIntact: true }, "A damaged backup was restored.");
             Require(choice.Id is not null || backup is { IsPartial: false }, "The restore chose a partial backup.");
             Require(isComplete, "The restore succeeded, but skipped keys.");
+            var hasSkipped = choice.Mode == "--missing-only" && run.Json.GetProperty("conflictingKeys").GetArrayLength() > 0;
+            Require((run.ExitCode == ExitCode.Partial) == (hasSkipped || backup!.IsPartial), "The exit code hides or invents a loss.");
             Require(choice.Prefix == "" || states.Any(state => state.Keys.Any(choice.Covers)), "A prefix that matches nothing succeeded.");
             Require(!isUnfinished || _unfinished.Count > 0, "The status shows a restore that has succeeded as unfinished.");
         }

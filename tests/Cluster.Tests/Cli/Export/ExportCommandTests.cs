@@ -123,6 +123,9 @@ public sealed class ExportCommandTests : IDisposable
     [Theory]
     [InlineData(Cart, "'cart' has siblings", 6)]
     [InlineData("""{"key":"a\tb","value":"v","version":"v"}""", "'a\\tb' contains the separator", 1)]
+    [InlineData("""{"key":"a","value":"v","version":"v","expiresAt":"2060-01-31T12:00:00.000Z"}""", "'a' has an expiration time", 1)]
+    [InlineData("""{"key":"a","value":"1","version":"v","contentType":"application/json"}""", "'a' has a content type", 1)]
+    [InlineData("""{"key":"a","value":"v\r","version":"v"}""", "end in a carriage return", 1)]
     [InlineData("""{"key":"a","value":"v\nw","version":"v"}""", "'a' has a value with a line feed", 1)]
     public async Task Export_should_report_a_key_that_tsv_cannot_hold_and_keep_the_old_file(string row, string reason, int exitCode)
     {
@@ -142,7 +145,7 @@ public sealed class ExportCommandTests : IDisposable
     public async Task Export_should_replace_the_file_and_report_the_count_as_json()
     {
         await using var server = await FakeServer.OpenAsync();
-        server.Store.Put("k"u8.ToArray(), "v"u8.ToArray());
+        server.Store.Put("k"u8.ToArray(), "v"u8.ToArray(), "text/plain; charset=utf-8");
         var file = _folder.Write("out", "before, and longer than what comes");
 
         var run = await RunAsync([server], file, "--format", "tsv", "--json");
@@ -152,13 +155,13 @@ public sealed class ExportCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Export_should_warn_about_data_that_tsv_omits()
+    public async Task Export_should_report_the_loss_that_it_is_allowed()
     {
         await using var server = await FakeServer.OpenAsync();
-        server.Store.Put("{\"a"u8.ToArray(), "v"u8.ToArray(), "text/plain");
+        server.Store.Put("{\"a"u8.ToArray(), "v"u8.ToArray(), "text/html");
         server.Store.ExtraRows.Add("""{"key":"code","value":"1234","version":"v","expiresAt":"2060-01-31T12:00:00.000Z"}""");
 
-        var run = await RunAsync([server], "--format", "tsv");
+        var run = await RunAsync([server], "--format", "tsv", "--allow-loss");
 
         Assert.Equal((ExitCode.Success, "{\"a\tv\ncode\t1234\n"), (run.ExitCode, run.Text));
         Assert.Contains("omits the expiration time of 1 of 2 values", run.Error, StringComparison.Ordinal);

@@ -19,7 +19,7 @@ public sealed class FileSequenceSourceTests : IDisposable
         _folder.Write("parts/1.csv", "key,value\na,old\nb,2\n");
         _folder.Write("parts/.hidden", "hidden\t1\n");
 
-        var run = await ImportAsync(server, Parts);
+        var run = await ImportAsync(server, Parts, "--allow-loss");
 
         Assert.Equal((ExitCode.Success, 2), (run.ExitCode, server.Store.Count));
         Assert.Equal("new"u8.ToArray(), server.Store["a"]);

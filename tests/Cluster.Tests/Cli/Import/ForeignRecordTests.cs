@@ -12,12 +12,12 @@ public sealed class ForeignRecordTests
             + """{"key":"ZW1wdHk=","create_revision":3,"mod_revision":3,"version":1},"""
             + """{"key":"b3Rw","create_revision":4,"mod_revision":4,"version":1,"value":"MTIzNA==","lease":79}],"more":true,"count":3}""";
 
-        var read = await ReadSource.OfAsync(Response + "\n" + Header + "}\n" + Response);
+        var read = await ReadSource.OfAsync(Response + "\n" + Response + "\n" + Header + "}");
 
         Assert.Equal("city=Rome empty= otp=1234 city=Rome empty= otp=1234", read.Text);
         Assert.Equal(
-            [null, null, "etcd dumps omit lease expiration times; the value will not expire"],
-            read.Records[..3].Select(each => each.Record!.Remark));
+            [null, null, "etcd dumps omit the expiration times of leases, so the value never expires"],
+            read.Records[..3].Select(each => each.Record!.Loss));
     }
 
     [Theory]

@@ -62,17 +62,6 @@ public sealed class ImportCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Import_should_drop_an_invalid_content_type_with_a_notice()
-    {
-        await using var server = await FakeServer.OpenAsync();
-
-        var run = await RunAsync([server], _folder.Write("f.json", """{"key":"cv","value":"x","contentType":"text/plain; name=é"}"""));
-
-        Assert.Equal((ExitCode.Success, null), (run.ExitCode, server.Store.ContentTypeOf("cv")));
-        Assert.Contains("f.json:1: the value is written without its content type", run.Error, StringComparison.Ordinal);
-    }
-
-    [Fact]
     public async Task Import_should_leave_out_the_state_of_another_clusters_repair_jobs()
     {
         await using var server = await FakeServer.OpenAsync();
@@ -195,7 +184,7 @@ public sealed class ImportCommandTests : IDisposable
         server.Script = Every(11, FakeServer.Answer(503, "Overloaded"));
         var lines = Enumerable.Range(0, 600).Select(index => $"key{index % 3}\t{index}\n");
 
-        await RunAsync([server], _folder.Write("f.txt", string.Concat(lines)), "--parallel", "16");
+        await RunAsync([server], _folder.Write("f.txt", string.Concat(lines)), "--parallel", "16", "--allow-loss");
 
         foreach (var writes in server.Store.Writes.GroupBy(write => write.Key))
         {

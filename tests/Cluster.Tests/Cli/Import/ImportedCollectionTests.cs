@@ -30,7 +30,7 @@ public sealed class ImportedCollectionTests : IAsyncLifetime, IDisposable
     [InlineData("0+ 0+ 1", 1)]
     public async Task Missing_part_should_fail_its_collection_even_after_resuming(string lines, int offset)
     {
-        foreach (var run in new[] { await ImportAsync(lines), await ImportAsync(lines, "--resume") })
+        foreach (var run in new[] { await ImportAsync(lines, "--allow-loss"), await ImportAsync(lines, "--allow-loss", "--resume") })
         {
             Assert.Equal((ExitCode.Failed, 1), (run.ExitCode, run.Json.GetProperty("failed").GetInt32()));
             Assert.Matches($"jobs.* is incomplete.* offset {offset},.* Import a complete export", run.Error);

@@ -77,10 +77,10 @@ public sealed class JsonRecordTests
     {
         const string Text = """{"_id":7,"name":"Ann","tags":["a"],"key":"x","ttl":60}""";
 
-        var row = (await ReadSource.OfAsync(Text, options: new ImportOptions { KeyName = "_id" })).OnlyRow;
+        var row = (await ReadSource.OfAsync(Text, options: new ImportOptions { KeyName = "_id", ExpiryField = "ttl" })).OnlyRow;
 
         Assert.Equal("7", System.Text.Encoding.UTF8.GetString(row.Key));
-        Assert.Equal("""{"name":"Ann","tags":["a"],"key":"x"}""", System.Text.Encoding.UTF8.GetString(row.Versions[0].Value!));
+        Assert.Equal(Text, System.Text.Encoding.UTF8.GetString(row.Versions[0].Value!));
         Assert.Equal(("application/json", ReadSource.Now.AddMinutes(1)), (row.Versions[0].ContentType, row.Versions[0].ExpiresAt));
     }
 }

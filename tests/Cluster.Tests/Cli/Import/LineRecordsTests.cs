@@ -28,13 +28,13 @@ public sealed class LineRecordsTests
     [InlineData("a\t1\r\nb\t2\r\n", "a=1 b=2", "")]
     [InlineData("a\t1\r\nb\t2", "a=1 b=2", "")]
     [InlineData("a\t1\rb\t2\r", "a=1 b=2", "")]
-    [InlineData("a\t1\nb\t2\r\n", "a=1 b=2", "not treated as part")]
-    public async Task Import_should_not_include_line_endings_in_values(string text, string records, string remark)
+    [InlineData("a\t1\nb\t2\r\n", "a=1 b=2", "loses its final carriage return")]
+    public async Task Import_should_not_include_line_endings_in_values(string text, string records, string loss)
     {
         var read = await ReadSource.OfAsync(text);
 
         Assert.Equal(records, read.Text);
-        Assert.Contains(remark, string.Concat(read.Records.Select(each => each.Record!.Remark)), StringComparison.Ordinal);
+        Assert.Contains(loss, string.Concat(read.Records.Select(each => each.Record!.Loss)), StringComparison.Ordinal);
     }
 
     [Fact]

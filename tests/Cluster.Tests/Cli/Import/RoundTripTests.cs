@@ -38,6 +38,7 @@ public sealed class RoundTripTests : IDisposable
             var rows = Enumerable.Range(0, random.Next(1, 4)).Select(_ => Row(random, siblings: format.Kind == FormatKind.Json ? random.Next(1, 4) : 1)).ToList();
             using var file = new MemoryStream();
             var writer = RowWriter.Create(file, format, takeFirst: false);
+            writer.AllowsLoss = true;
             try
             {
                 rows.ForEach(writer.Write);

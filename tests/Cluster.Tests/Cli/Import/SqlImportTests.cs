@@ -35,7 +35,7 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
     }
 
     [PostgresFact]
-    public async Task Import_should_make_a_json_object_of_the_other_columns_of_a_table()
+    public async Task Import_should_make_a_json_object_of_the_columns_of_a_table()
     {
         await ExecuteAsync("""
             create table people (
@@ -50,8 +50,8 @@ public sealed class SqlImportTests : IClassFixture<PostgresServer>, IDisposable
         Assert.Equal((ExitCode.Success, Detected), (run.ExitCode, run.Error));
         Assert.Equal(
             [
-                """7={"name":"Ann \"A\"","born":"1990-02-03","height":1.70,"tags":["a","b"],"about":{"x": [1]},"photo":"/wA=","member":true,"seen":"2026-01-31T12:00:00.5Z"}""",
-                """8={"name":null,"born":null,"height":null,"tags":null,"about":null,"photo":null,"member":null,"seen":null}""",
+                """7={"id":7,"name":"Ann \"A\"","born":"1990-02-03","height":1.70,"tags":["a","b"],"about":{"x": [1]},"photo":"/wA=","member":true,"seen":"2026-01-31T12:00:00.5Z"}""",
+                """8={"id":8,"name":null,"born":null,"height":null,"tags":null,"about":null,"photo":null,"member":null,"seen":null}""",
             ],
             RecordsOf(server));
         Assert.Equal("application/json", server.Store.ContentTypeOf("7"));

@@ -44,7 +44,7 @@ public sealed class TableRecordsTests
         var format = separator is null ? null : new RecordFormat(FormatKind.Tsv, separator) { IsImplied = true };
         var options = new ImportOptions { Columns = ["id", "name", "note"], KeyName = "id", IgnoredFields = ["note"], Format = format };
 
-        Assert.Equal("""1={"name":"Ann"} 2={"name":"Bo, Jr"}""", (await ReadSource.OfAsync(text, options: options)).Text);
+        Assert.Equal("""1={"id":"1","name":"Ann"} 2={"id":"2","name":"Bo, Jr"}""", (await ReadSource.OfAsync(text, options: options)).Text);
     }
 
     [Theory]
@@ -62,6 +62,7 @@ public sealed class TableRecordsTests
     [InlineData("1,Ann\n2,Bo\n")]
     [InlineData("7\t1\tAnn\n8\t2\tBo\n")]
     [InlineData("1,2,3\n4,5,6\n")]
+    [InlineData("0,1\na,b\n")]
     public async Task Numeric_key_name_should_not_turn_the_first_record_into_a_header(string text)
     {
         var failure = await Assert.ThrowsAsync<CliException>(() => ReadSource.OfAsync(text, options: new() { KeyName = "1" }));
@@ -73,15 +74,6 @@ public sealed class TableRecordsTests
     [Fact]
     public async Task Numeric_key_name_that_is_no_position_should_need_no_confirmation() =>
         Assert.Single((await ReadSource.OfAsync("name,2020\nAnn,a\n", options: new() { KeyName = "2020" })).Rows);
-
-    [Fact]
-    public async Task Header_that_numbers_the_columns_should_be_accepted_with_a_warning()
-    {
-        var read = await ReadSource.OfAsync("0,1\na,b\n", options: new() { KeyName = "0" });
-
-        Assert.Equal("""a={"1":"b"}""", read.Text);
-        Assert.Contains(read.Notices, notice => notice.StartsWith("Warning", StringComparison.Ordinal));
-    }
 
     [Fact]
     public async Task Long_separator_should_be_found_across_reads_and_not_inside_quotes()
@@ -118,11 +110,11 @@ public sealed class TableRecordsTests
     }
 
     [Fact]
-    public async Task Import_should_make_a_json_object_of_the_columns_beside_a_named_key()
+    public async Task Import_should_make_a_json_object_of_the_columns_if_the_key_is_named()
     {
         var read = await ReadSource.OfAsync("id,name,city\n7,Ann,\n", options: new ImportOptions { KeyName = "ID" });
 
-        Assert.Equal("""7={"name":"Ann","city":""}""", read.Text);
+        Assert.Equal("""7={"id":"7","name":"Ann","city":""}""", read.Text);
     }
 
     [Theory]
