@@ -139,10 +139,9 @@ guard:
 clusterDomain: cluster.local
 
 # Rules, feeds and indexes, written like the arguments of 'akkakv cluster'. The nodes add the missing ones, and never remove any. A change
-# restarts the pods. Locks and counters need a strong prefix, and only 'akkakv dev' has any by default.
+# restarts the pods. In a new cluster, lock/ and counter/ are strong unless you declare them otherwise.
 #   declarations:
-#     - rule lock/ strong
-#     - rule counter/ strong
+#     - rule stock/ strong
 #     - feed product/ 24h
 #     - index sessions-by-user session/ $.user
 declarations: []

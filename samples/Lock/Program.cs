@@ -1,6 +1,5 @@
 using AkkaKv;
 
-// On a cluster other than `akkakv dev`, first run: akkakv cluster rule lock/ strong && akkakv cluster commit
 await using var kv = AkkaKvCluster.Connect(args is [var address] ? address : "http://127.0.0.1:8081");
 await using var lease = await kv.AcquireAsync("lock/billing", TimeSpan.FromSeconds(30));
 await Bank.ChargeAsync(lease.FencingToken, lease.Lost);

@@ -1,6 +1,5 @@
 using AkkaKv;
 
-// On a cluster other than `akkakv dev`, first run: akkakv cluster rule counter/ strong && akkakv cluster commit
 await using var kv = AkkaKvCluster.Connect(args is [var address] ? address : "http://127.0.0.1:8081");
 await kv.PutAsync("counter/stock/tea", 3);
 var orders = await Task.WhenAll(Enumerable.Range(1, 5).Select(order => kv.TransactAsync(async tx =>

@@ -173,21 +173,24 @@ export class ChangesPage {
     const { edits, moves } = this.#plan;
     const explanation = `${list(edits)}. ${moves === 0 ? 'No data needs to move.' : 'You can cancel unfinished moves later.'}`;
     if (!await confirmed('Commit the change?', explanation, 'Commit')) return;
-    await this.#decide(api.commit, 'Change committed. It continues in the background.');
+    await this.#decide(api.commit, ({ pendingRules = [] }) => {
+      if (pendingRules.length === 0) return 'Change committed. It continues in the background.';
+      const prefixes = list(pendingRules.map(prefix => `'${prefix}'`));
+      return `Change committed, but the rules for ${prefixes} are not in effect yet. They need every node to be up.`;
+    });
   }
 
   async #cancelMoves() {
     const explanation = 'Completed moves are kept. All other partitions stay with their current owners.';
     if (!await confirmed('Cancel remaining moves?', explanation, 'Cancel moves')) return;
-    await this.#decide(api.cancelMoves, 'Remaining moves canceled.');
+    await this.#decide(api.cancelMoves, () => 'Remaining moves canceled.');
   }
 
   /** Submits a change to a vote of the members, which may take seconds. */
-  async #decide(submit, done) {
+  async #decide(submit, describe) {
     this.#commit.disabled = true;
     try {
-      await submit();
-      announce(done);
+      announce(describe(await submit()));
     } catch (error) {
       const hasNoResponse = error instanceof api.NoResponseError;
       announce(hasNoResponse ? 'No response. The change may have been committed; check the ring before retrying.' : error.message);

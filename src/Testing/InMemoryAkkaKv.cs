@@ -20,14 +20,20 @@ public sealed class InMemoryAkkaKv : IAkkaKvClient
     private readonly Queue<(RequestFailure Failure, bool TakesEffect)> _failures = new();
 
     /// <summary>
-    /// Creates an empty cluster of ordinary keys. Unlike a real cluster, it allows locks and counters on every key, until the application
-    /// calls <see cref="AkkaKvDeclarationExtensions.DeclareAsync"/> or its host starts with declarations.
+    /// Creates an empty cluster in which <c>lock/</c> and <c>counter/</c> are strong, as in every new cluster. Unlike a real one, it allows
+    /// locks and counters on every key, until the application calls <see cref="AkkaKvDeclarationExtensions.DeclareAsync"/> or its host
+    /// starts with declarations.
     /// </summary>
     /// <param name="options">The serializer and clock; null for the defaults. Connection options are ignored.</param>
     public InMemoryAkkaKv(AkkaKvOptions? options = null)
+        : this(options, firstRules: [])
+    {
+    }
+
+    private InMemoryAkkaKv(AkkaKvOptions? options, IEnumerable<RuleDeclaration> firstRules)
     {
         Options = (options ?? new AkkaKvOptions()).Connected();
-        _cluster = new MemoryCluster(Options.TimeProvider);
+        _cluster = new MemoryCluster(Options.TimeProvider, firstRules);
         _replica = _cluster.AddReplica();
     }
 
@@ -43,13 +49,16 @@ public sealed class InMemoryAkkaKv : IAkkaKvClient
     public static InMemoryAkkaKv WithStrongPrefixes(IEnumerable<string> prefixes, AkkaKvOptions? options = null) =>
         WithDeclarations(prefixes.Distinct().Aggregate(new AkkaKvDeclarations(), (all, prefix) => all.Strong(prefix)), options);
 
-    /// <summary>Creates an empty cluster that has exactly these rules, feeds and indexes, and enforces them like a real one.</summary>
+    /// <summary>
+    /// Creates an empty cluster that has these rules, feeds and indexes, and enforces them like a real one. <c>lock/</c> and
+    /// <c>counter/</c> are strong, unless they are declared otherwise.
+    /// </summary>
     /// <param name="declarations">The application's declarations.</param>
     /// <param name="options">Serializer and clock; null for the defaults.</param>
     public static InMemoryAkkaKv WithDeclarations(AkkaKvDeclarations declarations, AkkaKvOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(declarations);
-        var kv = new InMemoryAkkaKv(options);
+        var kv = new InMemoryAkkaKv(options, declarations.All.OfType<RuleDeclaration>());
         kv._replica.Handle(new Declare(declarations.All, IsCheckOnly: false));
         return kv;
     }

@@ -7,7 +7,8 @@ namespace AkkaKv.Testing;
 
 /// <summary>The state shared by an in-memory cluster's replicas: the clock, replica names, declarations and the context seal.</summary>
 /// <param name="time">The clock.</param>
-internal sealed class MemoryCluster(TimeProvider time)
+/// <param name="firstRules">The rules with which the cluster starts, besides the default ones.</param>
+internal sealed class MemoryCluster(TimeProvider time, IEnumerable<RuleDeclaration> firstRules)
 {
     private readonly byte[] _contextKey = RandomNumberGenerator.GetBytes(32);
     private ImmutableArray<ReplicaId> _replicas = [];
@@ -22,7 +23,7 @@ internal sealed class MemoryCluster(TimeProvider time)
     /// <summary>Includes all past replicas, so that a context stays valid after its partition heals.</summary>
     public ContextSeal Seal { get; private set; } = new([], []);
 
-    public MemoryDeclarations Declarations { get; } = new();
+    public MemoryDeclarations Declarations { get; } = new(firstRules);
 
     public bool IsStrong(ReadOnlyMemory<byte> key) => Declarations.PolicyOf(key) == ConflictPolicy.Strong;
 

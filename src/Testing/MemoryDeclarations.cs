@@ -4,10 +4,11 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Testing;
 
 /// <summary>The rules, feeds and indexes of an in-memory cluster. They take effect immediately. Thread-safe.</summary>
-internal sealed class MemoryDeclarations
+/// <param name="firstRules">The rules of the new cluster, which take precedence over the <see cref="DefaultRules"/>.</param>
+internal sealed class MemoryDeclarations(IEnumerable<RuleDeclaration> firstRules)
 {
     private readonly Lock _gate = new();
-    private ImmutableArray<ConflictRule> _rules = [];
+    private ImmutableArray<ConflictRule> _rules = DefaultRules.AddTo([.. firstRules.Select(rule => rule.ToRule())]);
     private ImmutableArray<Feed> _feeds = [];
 
     /// <summary>False until the first declaration. Until then, locks and counters work on every key.</summary>
@@ -36,7 +37,7 @@ internal sealed class MemoryDeclarations
         switch (declaration)
         {
             case RuleDeclaration rule:
-                _rules = _rules.Add(new ConflictRule(prefix, rule.Policy));
+                _rules = _rules.Add(rule.ToRule());
                 break;
             case FeedDeclaration feed:
                 var current = _feeds.FirstOrDefault(other => other.Prefix.SequenceEqual(prefix));

@@ -8,22 +8,22 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Cli;
 
 /// <summary>
-/// <c>akkakv cluster commit</c>. Keys become strong or ordinary a few ring epochs after the commit, so the command waits. The commit
-/// has succeeded either way: a rule that is still pending produces a warning, and a failure only with --strict.
+/// <c>akkakv cluster commit</c>. Keys become strong or ordinary a few ring epochs after the commit, so the command waits, and fails
+/// if one of its rules is still pending. The rule stays committed.
 /// </summary>
 internal static class CommitCommand
 {
     private const string Description =
-        "Apply the staged changes. This needs a majority of the members. Waits up to --timeout for new rules to take effect. Partition "
-        + "moves continue in the background, unless you add --wait.";
+        "Apply the staged changes. This needs a majority of the members. Waits up to --timeout for new rules to take effect, and exits "
+        + "with 1 if one is still pending. Partition moves continue in the background, unless you add --wait.";
 
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
     public static Command Create(Terminal terminal)
     {
-        var noWait = new Option<bool>("--no-wait") { Description = "Do not wait for rules to take effect" };
-        var strict = new Option<bool>("--strict") { Description = "Exit with 1 if a committed rule is not yet in effect" };
+        var noWait = new Option<bool>("--no-wait") { Description = "Do not wait for rules, and exit with 0 while they are pending" };
+        var strict = new Option<bool>("--strict") { Description = "Exit with 1 if any rule is pending, even one of an earlier commit" };
         var command = new Command("commit", Description) { noWait, strict };
         var wait = new MoveWaitOptions(command);
         var client = new ClientOptions(command, RequestTimeout, "How long to wait for the commit, and then for rules");
@@ -61,17 +61,17 @@ internal static class CommitCommand
 
             var pending = commit.PendingRules;
             string? reason = null;
-            // Rules advance only between the steps of moves, which can take hours.
-            if (pending.Count > 0 && (commit.Moves == 0 || waitsForMoves) && !parsed.GetValue(noWait))
+            var required = RequiredRules(commit, parsed.GetValue(strict), parsed.GetValue(noWait));
+            if (required.Count > 0 && !parsed.GetValue(noWait))
             {
                 if (!isJson) terminal.Error.WriteLine("Waiting for rules to take effect...");
                 var timeout = client.TimeoutOf(parsed);
-                (pending, reason) = await WaitForRulesAsync(connection, commit, timeout, terminal.Time, cancellationToken);
+                (pending, reason) = await WaitForRulesAsync(connection, commit, required, timeout, terminal.Time, cancellationToken);
             }
 
             if (isJson) WriteJson(response, pending, terminal);
             else ReportRules(commit, pending, reason, commands, terminal);
-            return (int)(pending.Count > 0 && parsed.GetValue(strict) ? ExitCode.Failed : ExitCode.Success);
+            return (int)(pending.Any(required.Contains) ? ExitCode.Failed : ExitCode.Success);
         });
         return command;
     }
@@ -80,17 +80,26 @@ internal static class CommitCommand
         string.Create(CultureInfo.InvariantCulture, $"Committed as ring epoch {commit.RingEpoch}.")
         + (commit.Moves > 0 ? $" Moving {Phrases.Count(commit.Moves, "partition replica")}." : "");
 
+    /// <summary>The prefixes whose rules must be in effect for the command to succeed.</summary>
+    private static List<string> RequiredRules(CommitResponse commit, bool isStrict, bool skipsWait)
+    {
+        if (isStrict) return [.. commit.PendingRules];
+        return skipsWait ? [] : [.. commit.PendingRules.Except(commit.EarlierRules ?? [])];
+    }
+
     /// <summary>Returns the prefixes that are still pending when the wait ends, and why.</summary>
     private static async Task<(IReadOnlyList<string> Pending, string? Reason)> WaitForRulesAsync(
-        KvClient connection, CommitResponse commit, TimeSpan timeout, TimeProvider time, CancellationToken cancellationToken)
+        KvClient connection, CommitResponse commit, List<string> required, TimeSpan timeout, TimeProvider time,
+        CancellationToken cancellationToken)
     {
         var (started, pending) = (time.GetTimestamp(), commit.PendingRules);
         string? reason = null;
         using var timer = new PeriodicTimer(PollInterval, time);
         try
         {
-            while (pending.Count > 0 && time.GetElapsedTime(started) < timeout && await timer.WaitForNextTickAsync(cancellationToken))
+            while (pending.Any(required.Contains) && time.GetElapsedTime(started) < timeout)
             {
+                await timer.WaitForNextTickAsync(cancellationToken);
                 var response = await connection.TryEachServerAsync(KvRequest.Admin("rules"), timeout, cancellationToken);
                 // Behind a load balancer, the response may come from a node that has not seen the commit yet.
                 if (response.IsSuccess && AdminQuery.Read<RulesResponse>(response) is var ring && ring.RingEpoch >= commit.RingEpoch)

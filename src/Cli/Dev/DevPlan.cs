@@ -17,8 +17,6 @@ internal sealed record DevPlan
     /// <summary>The default number of nodes in a new cluster.</summary>
     public const int DefaultNodeCount = 3;
 
-    private static readonly string[] ExamplePrefixes = ["lock/", "counter/"];
-
     private readonly int _httpPort;
     private readonly int _remotePort;
 
@@ -65,11 +63,6 @@ internal sealed record DevPlan
 
     /// <summary>The log file of all nodes, if they run inside one process.</summary>
     public string LogPath => Path.Combine(Folder, "dev.log");
-
-    /// <summary>The strong prefixes of a new cluster: those of the documented examples, unless the user gives them a policy.</summary>
-    public IEnumerable<string> StrongPrefixes =>
-        ExamplePrefixes.Where(prefix => !Settings.Any(setting => setting.Contains(prefix, StringComparison.Ordinal)
-            && setting.Contains("conflicts", StringComparison.Ordinal)));
 
     private int DataCenterCount => Math.Max(1, DataCenters.Count);
 
@@ -142,7 +135,6 @@ internal sealed record DevPlan
             replicas = {{Replicas}}
             write-quorum = {{Quorum}}
             read-quorum = {{Quorum}}
-            consistency.strong = [{{string.Join(", ", StrongPrefixes.Select(Quote))}}]
             auto-commit = {{(Grows ? "on" : "off")}}
           }
         {{Scaling?.Config}}}

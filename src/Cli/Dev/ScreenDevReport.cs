@@ -89,7 +89,7 @@ internal sealed class ScreenDevReport : IDevReport
               curl {Address(other)}/kv/name
               {Command("status")}{(plan.Redis.CommandOf(nodes[0].Plan) is { } redis ? $"\n  {redis}" : "")}
 
-            {StrongPrefixes(plan)}{RedisPorts(plan.Redis, nodes)}In a browser: {Address(nodes[0].Plan)}/console
+            {RedisPorts(plan.Redis, nodes)}In a browser: {Address(nodes[0].Plan)}/console
             Logs are in {Paths.Short(logs)}. Ctrl-C stops the cluster and {(KeepsData ? "keeps" : "deletes")} its data.
             """);
     }
@@ -125,10 +125,6 @@ internal sealed class ScreenDevReport : IDevReport
     }
 
     /// <summary>Returns a whole line, or nothing if the listener is off.</summary>
-    private static string StrongPrefixes(DevPlan plan) => plan.StrongPrefixes.Any()
-        ? $"Strong by default: {string.Join(", ", plan.StrongPrefixes)}. In production, you must declare them.\n"
-        : "";
-
     private static string RedisPorts(DevRedis redis, IReadOnlyList<LocalNode> nodes)
     {
         if (redis.FirstPort is not { } first) return "";

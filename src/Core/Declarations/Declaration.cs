@@ -61,6 +61,8 @@ internal sealed record RuleDeclaration(string Prefix, ConflictPolicy Policy) : D
 
     public static string NameOf(ConflictPolicy policy) => JsonNamingPolicy.KebabCaseLower.ConvertName(policy.ToString());
 
+    public ConflictRule ToRule() => new(PrefixBytes, Policy);
+
     public override string? Validate() =>
         Policy is >= ConflictPolicy.Siblings and <= ConflictPolicy.Strong ? base.Validate() : "The policy of a rule is invalid.";
 }

@@ -177,7 +177,10 @@ public sealed record RingDocument
     /// </summary>
     public int Generation { get; init; }
 
-    /// <summary>The lowest revision of any strong key. A recovery raises it above the revisions of lost writes.</summary>
+    /// <summary>
+    /// The lowest revision of any strong key. A new cluster takes it from the clock, and a recovery raises it above the revisions of lost
+    /// writes.
+    /// </summary>
     public long RevisionFloor { get; init; }
 
     /// <summary>

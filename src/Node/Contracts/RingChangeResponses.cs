@@ -97,6 +97,9 @@ internal sealed record CommitResponse
 
     [Description("Prefixes whose rule is committed but not yet in effect.")]
     public IReadOnlyList<string> PendingRules { get; set; } = [];
+
+    [Description("The pending rules that come from earlier commits. Absent if there are none.")]
+    public IReadOnlyList<string>? EarlierRules { get; set; }
 }
 
 [Description("The consistency rules. The longest matching prefix applies.")]

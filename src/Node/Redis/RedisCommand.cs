@@ -32,6 +32,9 @@ internal enum CommandTraits
 
     /// <summary>May use keys besides those that its <see cref="KeyPositions"/> name in the selected database.</summary>
     UsesOtherKeys = 128,
+
+    /// <summary>A <see cref="SessionCommand"/> that reads or changes keys, as all other kinds of command do.</summary>
+    UsesDatabase = 256,
 }
 
 /// <summary>The indexes of a command's keys. A negative last index counts from the end.</summary>
@@ -74,6 +77,8 @@ internal abstract record RedisCommand(string Name, int Arity, CommandTraits Trai
     public virtual KeyPositions Keys { get; init; }
 
     public bool MayWrite => (Traits & CommandTraits.Write) != 0;
+
+    public bool UsesDatabase => this is not SessionCommand || (Traits & CommandTraits.UsesDatabase) != 0;
 
     public bool AcceptsCount(int count) => Arity < 0 ? count >= -Arity : count == Arity;
 }

@@ -39,6 +39,8 @@ internal sealed class RedisServices(
 
     public RedisServer Server { get => field ?? throw new InvalidOperationException("There is no listener."); init; }
 
+    public DatabaseGate DatabaseGate => field ??= new DatabaseGate(Server.Settings);
+
     public PubSub PubSub { get => field ?? throw new InvalidOperationException("There is no broker."); init; }
 
     /// <summary>The number of flushes that are running with <c>ASYNC</c>.</summary>

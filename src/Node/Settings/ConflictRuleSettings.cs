@@ -38,24 +38,15 @@ internal static class ConflictRuleSettings
     public static ImmutableArray<ConflictRule> WithDeclared(ImmutableArray<ConflictRule> rules, ImmutableArray<Declaration> declarations)
     {
         var declared = new DeclarationPlan(declarations, [], [], []).Wanted.OfType<RuleDeclaration>()
-            .Select(rule => new ConflictRule(rule.PrefixBytes, rule.Policy)).ToList();
+            .Select(rule => rule.ToRule()).ToList();
         return rules.RemoveAll(rule => declared.Any(other => other.Prefix.SequenceEqual(rule.Prefix))).AddRange(declared);
     }
 
-    /// <summary>Adds the rules that make the Redis databases strong, except where another rule applies.</summary>
-    public static ImmutableArray<ConflictRule> WithRedis(ImmutableArray<ConflictRule> rules, RedisSettings? redis) =>
-        rules.AddRange(MissingRedisRules(rules, redis)
-            .Select(prefix => new ConflictRule([.. Encoding.UTF8.GetBytes(prefix)], ConflictPolicy.Strong)));
-
-    /// <summary>The prefixes that need a strong rule. A database needs none if it has a rule other than the default policy.</summary>
-    public static IEnumerable<string> MissingRedisRules(ImmutableArray<ConflictRule> rules, RedisSettings? redis) => redis is null
-        ? []
-        : Enumerable.Range(0, redis.Prefixes.Length)
-            .Where(database => !rules.Any(rule => Decides(rule, redis.Prefixes[database])))
-            .Select(database => RedisRulePrefix.Of(number => redis.Prefixes[number], database))
-            .Distinct();
-
-    private static bool Decides(ConflictRule rule, string prefix) => rule.Prefix.IsEmpty
-        ? rule.Policy >= ConflictPolicy.Strong
-        : Encoding.UTF8.GetBytes(prefix).AsSpan().StartsWith(rule.Prefix.AsSpan());
+    /// <summary>The rules of a new cluster: the configured ones, those of the Redis databases, and the defaults.</summary>
+    public static ImmutableArray<ConflictRule> OfFirstRing(NodeSettings settings)
+    {
+        var configured = settings.Cluster.ConflictRules;
+        var forRedis = RedisRules.Missing(configured, settings.Redis).Select(rule => rule.ToRule());
+        return DefaultRules.AddTo(configured.AddRange(forRedis));
+    }
 }

@@ -5,6 +5,7 @@ namespace AkkaKv.Cli.Tests;
 public sealed class CommitCommandTests
 {
     private const string Pending = """{"ringEpoch":5,"moves":0,"pendingRules":["lock/"]}""";
+    private const string Earlier = """{"ringEpoch":5,"moves":9,"pendingRules":["lock/"],"earlierRules":["lock/"]}""";
     private const string Stale = """{"ringEpoch":4,"pendingRules":[]}""";
     private const string Active = """{"ringEpoch":7,"pendingRules":[]}""";
 
@@ -18,14 +19,16 @@ public sealed class CommitCommandTests
     }
 
     [Theory]
-    [InlineData(Pending, 1, "--no-wait")]
-    [InlineData("""{"ringEpoch":5,"moves":9,"pendingRules":["lock/"]}""", 1)]
-    [InlineData(Pending, 2)]
-    public async Task Unconfirmed_rule_should_be_reported_as_pending(string response, int expectedRequests, params string[] options)
+    [InlineData(Pending, 1, 2)]
+    [InlineData("""{"ringEpoch":5,"moves":9,"pendingRules":["lock/"]}""", 1, 2)]
+    [InlineData(Pending, 0, 1, "--no-wait")]
+    [InlineData(Earlier, 0, 1)]
+    [InlineData(Earlier, 1, 2, "--strict")]
+    public async Task Commit_should_fail_if_its_rule_is_still_pending(string response, int exitCode, int expectedRequests, params string[] options)
     {
         var (run, requests) = await CommitAsync([response, "not JSON"], options);
 
-        Assert.Equal((ExitCode.Success, expectedRequests), (run.ExitCode, requests));
+        Assert.Equal(((ExitCode)exitCode, expectedRequests), (run.ExitCode, requests));
         Assert.Contains("The rule for 'lock/' is committed but still pending.", run.Error, StringComparison.Ordinal);
     }
 

@@ -30,7 +30,6 @@ public sealed class DevPlanTests : IDisposable
         Assert.Equal(Enumerable.Range(4053, nodes).Select(port => $"127.0.0.1:{port}"), config.GetStringList("cluster.seed-nodes"));
         Assert.Equal((nodes, replicas), (config.GetInt("cluster.expect"), config.GetInt("cluster.replicas")));
         Assert.Equal((quorum, quorum), (config.GetInt("cluster.write-quorum"), config.GetInt("cluster.read-quorum")));
-        Assert.Equal(["lock/", "counter/"], config.GetStringList("cluster.consistency.strong"));
         Assert.Equal(9109 + nodes, ConfigurationFactory.ParseString(plan.ConfigOf(last)).GetInt("petabridge.cmd.port"));
     }
 

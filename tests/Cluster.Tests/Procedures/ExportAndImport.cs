@@ -20,8 +20,8 @@ internal sealed class ExportAndImport : Procedure
             scenario.Expect(ProcedureEffect.Copied, scenario.Acknowledged());
         }
 
-        // An export has neither rules nor fencing tokens, so the operator configures both.
-        await scenario.ReplaceClusterAsync(1, $"{scenario.Hocon}, locks.minimum-token = {1L << 52}");
+        // An export has no rules, so the operator configures them.
+        await scenario.ReplaceClusterAsync(1, scenario.Hocon);
         await scenario.Cluster.JsonAsync("import", file);
 
         // An export is not a snapshot, so it can contain part of a transaction.

@@ -18,7 +18,7 @@ public sealed class SampleTests(SampleTests.Nodes nodes) : IClassFixture<SampleT
     [InlineData("MergingCart", "Ordered 3 x apple, 2 x pear.", "0 items remain.")]
     [InlineData("BulkLoad", "3 users stored", "user/ada: User { Name = Ada, City = London }", "user/alan:", "user/grace:")]
     [InlineData("Stock", "Reserved stock for 3 of 5 orders")]
-    [InlineData("Lock", "Charged with token 1")]
+    [InlineData("Lock", "Charged with token ")]
     public async Task Program_should_print_what_it_promises(string sample, params string[] lines)
     {
         var said = await Command.RunAsync(Command.Repository, "dotnet", ProgramOf(sample), nodes.Address);

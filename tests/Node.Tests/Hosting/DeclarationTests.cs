@@ -63,7 +63,7 @@ public sealed class DeclarationTests
 
         var missing = await Assert.ThrowsAsync<AkkaKvDeclarationException>(() => ann.DeclareAsync(wanted));
         await Assert.ThrowsAsync<AkkaKvDeclarationException>(() => root.DeclareAsync(wanted, CheckOnly));
-        Assert.Empty(RingOf(cluster[0]).ConflictRules);
+        Assert.Equal(DefaultRules.All.Length, RingOf(cluster[0]).ConflictRules.Length);
         await root.DeclareAsync(wanted);
 
         Assert.Equal(["akkakv cluster rule app/ last-write-wins", "akkakv cluster commit"], missing.Commands);

@@ -27,6 +27,18 @@ public sealed class InMemoryDeclarationTests
     }
 
     [Fact]
+    public async Task New_cluster_should_have_the_default_rules_unless_their_prefixes_have_others()
+    {
+        var checkOnly = new AkkaKvDeclarationOptions { CheckOnly = true };
+        await using var plain = new InMemoryAkkaKv();
+        await using var declared = InMemoryAkkaKv.WithDeclarations(new AkkaKvDeclarations().LastWriteWins("counter/"));
+
+        await plain.DeclareAsync(new AkkaKvDeclarations().Strong("lock/").Strong("counter/"), checkOnly);
+        await declared.DeclareAsync(new AkkaKvDeclarations().Strong("lock/").LastWriteWins("counter/"), checkOnly);
+        await Assert.ThrowsAsync<AkkaKvException>(() => declared.AddAsync("counter/a", 1));
+    }
+
+    [Fact]
     public async Task Check_should_list_only_what_is_missing_and_change_nothing()
     {
         await using var kv = InMemoryAkkaKv.WithStrongPrefixes(["lock/"]);

@@ -28,7 +28,9 @@ internal sealed class LoneListener : IAsyncDisposable
     public static async Task<LoneListener> StartAsync(string settings = "", bool hasRing = true, int loops = 1, string memory = "auto")
     {
         var node = new LoneNode(
-            $"akkakv {{ loops = {loops}, memory = {memory}, request.timeout = 60s }}\nakkakv.redis {{ port = 0\n{settings} }}", hasRing);
+            $"akkakv {{ loops = {loops}, memory = {memory}, request.timeout = 60s }}\nakkakv.redis {{ port = 0\n{settings} }}", hasRing: false);
+        var ordinary = new RuleDeclaration(node.Parts.Context.Settings.Redis!.Prefixes[0][..^2], ConflictPolicy.Siblings);
+        if (hasRing) node.Parts.Lifecycle.Use(new Ring(node.Document with { ConflictRules = [ordinary.ToRule()] }));
         node.Time.AdjustTime(DateTimeOffset.UtcNow);
         var started = new LoneListener(node, (await RedisListener.StartAsync(node.Parts, NullLoggerFactory.Instance))!);
         node.Parts.Traffic.Router.Use(new Routers([started.Router], stores: 1));
@@ -36,7 +38,11 @@ internal sealed class LoneListener : IAsyncDisposable
     }
 
     /// <summary>Switches to a ring in which all keys are strong.</summary>
-    public void UseStrongRing() => Parts.Lifecycle.Use(new Ring(_node.Document with { Epoch = 2, ConflictRules = [new([], ConflictPolicy.Strong)] }));
+    public void UseStrongRing() => UseRule(new RuleDeclaration("", ConflictPolicy.Strong));
+
+    /// <summary>Switches to a ring that has only this rule.</summary>
+    public void UseRule(RuleDeclaration rule) =>
+        Parts.Lifecycle.Use(new Ring(_node.Document with { Epoch = 2, ConflictRules = [rule.ToRule()] }));
 
     public Task<RespClient> ConnectAsync() => RespClient.ConnectAsync(Listener.EndPoint);
 

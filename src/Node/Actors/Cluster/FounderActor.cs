@@ -39,13 +39,14 @@ internal sealed class FounderActor : ReceiveActor, IWithTimers
         _disk = disk;
         _life = life;
         // Like the other settings of the first ring, the founder's listener setting applies to the whole cluster.
-        var rules = ConflictRuleSettings.WithRedis(node.Settings.Cluster.ConflictRules, node.Settings.Redis);
+        var rules = ConflictRuleSettings.OfFirstRing(node.Settings);
         _proposal = new FoundingProposal(
             node.Self, node.Settings.Cluster with { ConflictRules = rules }, disk.Directory.ReadVote().Promised.Round, Random.Shared,
             (to, message) => _keepers[to].Tell(message, Self))
         {
             Validate = peers.Features.Validate,
             Supports = peers.Features.Knows,
+            UtcNow = node.Time.GetUtcNow,
         };
         Receive<Step>(_ => OnStep());
         Receive<LaneHello>(peers.Features.Note);

@@ -613,19 +613,8 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     private void CheckSettings(Ring ring)
     {
         _hasCheckedSettings = true;
-        CheckRedisRules(ring);
         if (ring.MemberOf(_node.Self) is not { State: RingMemberState.Member } member) return;
         foreach (var mismatch in PlacementMismatch.Of(_life.Card(), member)) _log.Warning("{0}", mismatch);
-    }
-
-    /// <summary>Only a new cluster gets the rule automatically, because making existing keys strong changes their availability.</summary>
-    private void CheckRedisRules(Ring ring)
-    {
-        var missing = ConflictRuleSettings.MissingRedisRules(ring.Document.ConflictRules, _node.Settings.Redis).ToList();
-        if (missing.Count == 0) return;
-        _log.Warning(
-            "The Redis databases are not strong, which most Redis commands require. To make them strong: {0} && akkakv cluster commit",
-            string.Join(" && ", missing.Select(prefix => $"akkakv cluster rule {Findings.Quoted(prefix)} strong")));
     }
 }
 

@@ -44,6 +44,9 @@ internal sealed class FoundingProposal(
     /// <summary>Whether a present node has reported a feature.</summary>
     public Func<ReplicaId, NodeFeature, bool> Supports { get; init; } = (_, _) => false;
 
+    /// <summary>The wall clock, from which the cluster's revisions start.</summary>
+    public Func<DateTimeOffset> UtcNow { get; init; } = () => DateTimeOffset.UnixEpoch;
+
     /// <summary>
     /// What the first ring lacks even though the expected nodes are present, or null. The text can follow the words "waiting for".
     /// </summary>
@@ -155,7 +158,7 @@ internal sealed class FoundingProposal(
 
     private RingDocument NewRing(List<MemberCard> cards)
     {
-        var ring = RingFounding.Found(cards, settings);
+        var ring = RingRecovery.WithFirstRevisionFloor(RingFounding.Found(cards, settings), UtcNow());
         if (settings.StartsFinalized) ring = Finalization.OfFirstRing(ring, Supports);
         return DeclarationEdits.AddToFirst(ring, settings.Declarations);
     }

@@ -103,7 +103,7 @@ internal static class ChangeEndpoints
     /// <summary>A route that changes the ring and describes the result.</summary>
     private static HttpRoute Change(
         string route, Func<HttpContext, NodeParts, Ring, Task<RingDocument>> change, string id, string summary, ApiParameters query) => new(
-        route, RouteRule.Admin, (http, node) => CommittedAsync(http, change(http, node, node.RequireActiveRing())),
+        route, RouteRule.Admin, (http, node) => CommittedAsync(http, node, change),
         () => new(id, summary, query(), ApiResult.Ok<CommitResponse>("The change is committed."), ApiResult.ChangeRejected));
 
     /// <summary>Updates the staged edits and responds with the resulting plan.</summary>
@@ -255,11 +255,24 @@ internal static class ChangeEndpoints
     private static string[] PendingRules(RingDocument ring) =>
         [.. RuleChange.PendingPrefixes(ring).Select(prefix => Encoding.UTF8.GetString(prefix.AsSpan())).Distinct()];
 
-    private static async Task CommittedAsync(HttpContext http, Task<RingDocument> change)
+    private static async Task CommittedAsync(
+        HttpContext http, NodeParts node, Func<HttpContext, NodeParts, Ring, Task<RingDocument>> change)
     {
-        var ring = await change.ConfigureAwait(false);
+        var before = node.RequireActiveRing();
+        var staged = node.RingChanges.Staged.All;
+        var ring = await change(http, node, before).ConfigureAwait(false);
+        var committed = staged.Except(node.RingChanges.Staged.All).OfType<RuleEdit>()
+            .Select(edit => Encoding.UTF8.GetString(edit.Prefix.AsSpan()));
+        var pending = PendingRules(ring);
+        var earlier = pending.Intersect(PendingRules(before.Document)).Except(committed).ToList();
         var moves = ring.Partitions.Sum(partition => RingMoves.ArrivalsOf(partition).Count());
-        var response = new CommitResponse { RingEpoch = ring.Epoch, Moves = moves, PendingRules = PendingRules(ring) };
+        var response = new CommitResponse
+        {
+            RingEpoch = ring.Epoch,
+            Moves = moves,
+            PendingRules = pending,
+            EarlierRules = earlier.Count > 0 ? earlier : null,
+        };
         await HttpDoor.OkAsync(http, response).ConfigureAwait(false);
     }
 

@@ -13,7 +13,7 @@ internal static class TransactionCommands
         new SessionCommand("multi", 1, Control | CommandTraits.Concurrent, (session, _) => new(Multi(session.Transaction))),
         new SessionCommand("exec", 1, Control, (session, _) => ExecAsync(session)),
         new SessionCommand("discard", 1, Control | CommandTraits.Concurrent, (session, _) => new(Discard(session.Transaction))),
-        new SessionCommand("watch", -2, Control, WatchKeysCommand.RunAsync) { Keys = new KeyPositions(1, -1) },
+        new SessionCommand("watch", -2, Control | CommandTraits.UsesDatabase, WatchKeysCommand.RunAsync) { Keys = new KeyPositions(1, -1) },
         new SessionCommand(
             "unwatch", 1, CommandTraits.Concurrent | CommandTraits.WhileLoading, (session, _) => new(Unwatch(session.Transaction))),
     ];

@@ -6,6 +6,9 @@ namespace AkkaKv.Node;
 /// <summary>The commands on whole databases. None is atomic, and all but a flush read a bounded number of keys.</summary>
 internal static class KeyspaceCommands
 {
+    private const CommandTraits Reads = CommandTraits.UsesDatabase;
+    private const CommandTraits Writes = CommandTraits.UsesDatabase | CommandTraits.Write;
+
     private const int KeysReplyBytes = 16 * 1024 * 1024;
 
     /// <summary><c>DBSIZE</c> takes a sample after it has counted this many keys.</summary>
@@ -17,13 +20,12 @@ internal static class KeyspaceCommands
 
     public static IReadOnlyList<RedisCommand> All { get; } =
     [
-        new SessionCommand("scan", -2, CommandTraits.None, ScanCommand.RunAsync),
-        new SessionCommand("keys", 2, CommandTraits.None, KeysAsync),
-        new SessionCommand("dbsize", 1, CommandTraits.None, (session, _) => SizeAsync(session)),
-        new SessionCommand("randomkey", 1, CommandTraits.None, (session, _) => RandomKeyAsync(session)),
-        new SessionCommand("flushdb", -1, CommandTraits.Write, (session, args) => Flush.RunAsync(session, args, [session.Prefix])),
-        new SessionCommand(
-            "flushall", -1, CommandTraits.Write, (session, args) => Flush.RunAsync(session, args, session.Services.Prefixes)),
+        new SessionCommand("scan", -2, Reads, ScanCommand.RunAsync),
+        new SessionCommand("keys", 2, Reads, KeysAsync),
+        new SessionCommand("dbsize", 1, Reads, (session, _) => SizeAsync(session)),
+        new SessionCommand("randomkey", 1, Reads, (session, _) => RandomKeyAsync(session)),
+        new SessionCommand("flushdb", -1, Writes, (session, args) => Flush.RunAsync(session, args, [session.Prefix])),
+        new SessionCommand("flushall", -1, Writes, (session, args) => Flush.RunAsync(session, args, session.Services.Prefixes)),
     ];
 
     private static async ValueTask<RespValue> KeysAsync(RedisSession session, CommandArguments args)

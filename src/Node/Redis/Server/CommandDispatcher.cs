@@ -25,6 +25,12 @@ internal static class CommandDispatcher
             if (session.Services.Cluster.Ring is null && !command.Traits.HasFlag(CommandTraits.WhileLoading)) return LoginCommands.Loading;
         }
 
+        if (command.UsesDatabase && session.Services.Cluster.Ring is { } ring
+            && session.Services.DatabaseGate.RefusalOf(ring, session.Database) is { } refusal)
+        {
+            return refusal;
+        }
+
         return session is { IsSubscribed: true, Protocol: 2 } && !command.Traits.HasFlag(CommandTraits.WhileSubscribed)
             ? RespValue.Error(
                 $"ERR Can't execute '{command.Name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this "

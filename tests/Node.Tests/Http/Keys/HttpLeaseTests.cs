@@ -49,10 +49,11 @@ public sealed class HttpLeaseTests
     [Fact]
     public async Task Waiting_request_should_be_queued_and_tokens_should_start_at_the_minimum()
     {
-        await using var cluster = await TestCluster.StartAsync(nodes: 3, Settings + "\nakkakv.locks.minimum-token = 5000");
+        const long Minimum = 1L << 52;
+        await using var cluster = await TestCluster.StartAsync(nodes: 3, $"{Settings}\nakkakv.locks.minimum-token = {Minimum}");
         await using var kv = AkkaKvCluster.Connect(new AkkaKvOptions { Endpoints = [cluster.Http.Address.Authority], Timeout = Eventually.Limit });
         var first = await kv.AcquireAsync("lock/a", TimeSpan.FromMinutes(10));
-        Assert.Equal(5000, first.FencingToken);
+        Assert.Equal(Minimum, first.FencingToken);
         Assert.Equal(HttpStatusCode.Locked, (await PostAsync(cluster[1], "acquire?key=lock/a&ttl=600&wait=0.05")).Status);
 
         var waiting = PostAsync(cluster[1], "acquire?key=lock/a&ttl=600&wait=600");
@@ -62,7 +63,7 @@ public sealed class HttpLeaseTests
         await Eventually.HoldsAsync(() => cluster[1].Running.Parts.Watches.Count == 1, "the request watches the key");
         await first.DisposeAsync();
         var granted = (await waiting).Json;
-        Assert.Equal(5002, granted.GetProperty("token").GetInt64());
+        Assert.Equal(Minimum + 2, granted.GetProperty("token").GetInt64());
         Assert.True(granted.TryGetProperty("waited", out _));
         await Eventually.HoldsAsync(() => cluster.Nodes.All(node => node.Running.Parts.Watches.Count == 0), "the watches have ended");
     }

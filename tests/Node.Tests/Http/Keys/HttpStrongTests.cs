@@ -72,7 +72,8 @@ public sealed class HttpStrongTests
         var row = JsonElement.Parse(Assert.Single(listed.Text.Split('\n', StringSplitOptions.RemoveEmptyEntries)));
         Assert.Equal("later", row.GetProperty("value").GetString());
         var explained = await cluster.Http.GetAsync("/cluster/explain?key=lock/b");
-        Assert.Equal(("strong", 2), (explained.Json.GetProperty("conflicts").GetString(), explained.Json.GetProperty("agreedRevision").GetInt32()));
+        var revision = explained.Json.GetProperty("agreedRevision").GetInt64() - cluster[0].Running.Parts.Context.Ring!.Document.RevisionFloor;
+        Assert.Equal(("strong", 2), (explained.Json.GetProperty("conflicts").GetString(), revision));
         var votes = explained.Json.GetProperty("replicas").EnumerateArray().Select(replica => replica.GetProperty("accepted").GetString()).ToList();
         Assert.True(votes.Count(vote => vote == votes[0]) >= 2 || votes[1] == votes[2], string.Join(' ', votes));
     }
@@ -82,33 +83,53 @@ public sealed class HttpStrongTests
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 3, "akkakv { cluster { replicas = 3, expect = 3 }, repair.interval = 1s }");
         var http = cluster.Http;
-        await http.PutAsync("/kv/lock/a", "old");
-        var before = await http.GetAsync("/kv/lock/a");
+        await http.PutAsync("/kv/seat/a", "old");
+        var before = await http.GetAsync("/kv/seat/a");
         await RuleAsync(cluster, "strong");
         // A write that is in flight when its node applies the rule ends with an unknown outcome.
         foreach (var node in Enumerable.Range(0, 3))
             await Eventually.HoldsAsync(async () => await PolicyAsync(cluster[node].Http) == "strong", $"the keys are strong at node {node}");
 
-        var after = await http.GetAsync("/kv/lock/a");
+        var after = await http.GetAsync("/kv/seat/a");
         Assert.Equal(("old", before.ETag), (after.Json.GetProperty("value").GetString(), after.ETag));
-        Assert.Equal(HttpStatusCode.NoContent, (await cluster[1].Http.PutAsync("/kv/lock/a", "new", ("X-AkkaKv-Context", before.Context))).Status);
-        Assert.Equal(HttpStatusCode.PreconditionFailed, (await cluster[2].Http.PutAsync("/kv/lock/a", "late", ("X-AkkaKv-Context", before.Context))).Status);
+        Assert.Equal(HttpStatusCode.NoContent, (await cluster[1].Http.PutAsync("/kv/seat/a", "new", ("X-AkkaKv-Context", before.Context))).Status);
+        Assert.Equal(HttpStatusCode.PreconditionFailed, (await cluster[2].Http.PutAsync("/kv/seat/a", "late", ("X-AkkaKv-Context", before.Context))).Status);
 
         await RuleAsync(cluster, "ordinary");
         // Until then, a node may treat a context as one issued before the key became strong.
         await Eventually.HoldsAsync(async () => await PolicyAsync(cluster[1].Http) == "siblings", "the keys are ordinary at the other node too");
-        var ordinary = await http.GetAsync("/kv/lock/a");
+        var ordinary = await http.GetAsync("/kv/seat/a");
         Assert.Equal("new", ordinary.Json.GetProperty("value").GetString());
-        Assert.Equal(HttpStatusCode.NoContent, (await cluster[1].Http.PutAsync("/kv/lock/a", "newer", ("X-AkkaKv-Context", ordinary.Context))).Status);
-        Assert.Equal("newer", (await cluster[2].Http.GetAsync("/kv/lock/a")).Json.GetProperty("value").GetString());
+        Assert.Equal(HttpStatusCode.NoContent, (await cluster[1].Http.PutAsync("/kv/seat/a", "newer", ("X-AkkaKv-Context", ordinary.Context))).Status);
+        Assert.Equal("newer", (await cluster[2].Http.GetAsync("/kv/seat/a")).Json.GetProperty("value").GetString());
+    }
+
+    [Fact]
+    public async Task Commit_should_tell_its_own_pending_rules_from_earlier_ones()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster[2].StopAsync();
+
+        Assert.Null(await EarlierRulesAsync("seat/", "strong"));
+        Assert.Equal("""["seat/"]""", await EarlierRulesAsync("cache/", "last-write-wins"));
+        Assert.Null(await EarlierRulesAsync("seat/", "strong"));
+
+        async Task<string?> EarlierRulesAsync(string prefix, string policy)
+        {
+            await cluster.Http.PostAsync($"/cluster/plan:rule?prefix={prefix}&policy={policy}", "");
+            var commit = (await cluster.Http.PostAsync("/cluster/commit", "")).Json;
+            Assert.Equal("""["seat/"]""", commit.GetProperty("pendingRules").GetRawText());
+            return commit.TryGetProperty("earlierRules", out var earlier) ? earlier.GetRawText() : null;
+        }
     }
 
     private static async Task<string?> PolicyAsync(KvHttp http) =>
-        (await http.GetAsync("/cluster/rules")).Json.GetProperty("rules")[1].GetProperty("policy").GetString();
+        (await http.GetAsync("/cluster/rules")).Json.GetProperty("rules").EnumerateArray()
+            .Single(rule => rule.GetProperty("prefix").GetString() == "seat/").GetProperty("policy").GetString();
 
     private static async Task RuleAsync(TestCluster cluster, string policy)
     {
-        var plan = await cluster.Http.PostAsync($"/cluster/plan:rule?prefix=lock/&policy={policy}", "");
+        var plan = await cluster.Http.PostAsync($"/cluster/plan:rule?prefix=seat/&policy={policy}", "");
         Assert.True(plan.Status == HttpStatusCode.OK, plan.Text);
         Assert.Equal(HttpStatusCode.OK, (await cluster.Http.PostAsync("/cluster/commit", "")).Status);
     }

@@ -54,7 +54,8 @@ public sealed class HttpUnseenTests
         // Like a key, a prefix can contain any bytes.
         Assert.Equal(HttpStatusCode.OK, (await http.PostAsync("/cluster/plan:rule?prefix=%FF&policy=siblings", "")).Status);
         Assert.Equal(HttpStatusCode.OK, (await http.PostAsync("/cluster/commit", "")).Status);
-        Assert.Equal("/w==", (await http.GetAsync("/cluster/rules")).Json.GetProperty("rules")[1].GetProperty("prefix64").GetString());
+        var rules = (await http.GetAsync("/cluster/rules")).Json.GetProperty("rules").EnumerateArray();
+        Assert.Single(rules, rule => rule.TryGetProperty("prefix64", out var prefix) && prefix.GetString() == "/w==");
     }
 
     [Fact]

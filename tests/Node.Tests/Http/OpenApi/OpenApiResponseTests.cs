@@ -88,8 +88,8 @@ public sealed class OpenApiResponseTests : IAsyncLifetime, IAsyncDisposable
         foreach (var node in _cluster.Nodes)
         {
             await Eventually.HoldsAsync(
-                async () => (await TestCluster.StatusAsync(node)).GetProperty("conflicts").GetProperty("strong").GetArrayLength() == 2,
-                $"the strong rule and that of the feed are in effect on {node.Name}");
+                async () => (await TestCluster.StatusAsync(node)).GetProperty("conflicts").GetProperty("strong").GetArrayLength() == 4,
+                $"the default rules, the new one and that of the feed are in effect on {node.Name}");
         }
 
         await CheckAsync(200, "POST /kv:add?key=strong/count&by=2");

@@ -64,6 +64,20 @@ public sealed class RestoreRingTests
     }
 
     [Fact]
+    public void Floor_should_rise_with_each_new_cluster_and_each_recovery_of_one_copy()
+    {
+        var older = RingRecovery.WithFirstRevisionFloor(Ring(("lock/", Strong)), Now.AddHours(-2)).Needing(NodeFeature.StrongKeys);
+        var newer = RingRecovery.WithFirstRevisionFloor(Ring(("lock/", Strong)), Now);
+
+        var first = RingRecovery.WithRevisionFloor(older, Now.AddHours(-1), minimumToken: 1);
+        var second = RingRecovery.WithRevisionFloor(older, Now, minimumToken: 1);
+
+        const long Writes = 1_000_000_000;
+        Assert.True(newer.RevisionFloor > older.RevisionFloor + Writes);
+        Assert.True(second.RevisionFloor > first.RevisionFloor + Writes);
+    }
+
+    [Fact]
     public void Strong_keys_should_stay_strong()
     {
         var request = Request(Ring(("lock/", LastWriteWins), ("count/", Strong)));

@@ -42,10 +42,17 @@ internal static class RingRecovery
     public static RingDocument WithRevisionFloor(RingDocument ring, DateTimeOffset now, long minimumToken)
     {
         if (!ring.Features.Contains(NodeFeature.StrongKeys)) return ring;
-        // Microseconds stay below 2^53, so JavaScript clients still read tokens exactly.
-        var byClock = minimumToken + (now.ToUnixTimeMilliseconds() * 1_000);
+        var byClock = minimumToken + RevisionAt(now);
         return ring with { RevisionFloor = Math.Max(Math.Max(ring.RevisionFloor, minimumToken) + RevisionGap, byClock) };
     }
+
+    /// <summary>Starts a new cluster's revisions and fencing tokens above those of an older one, whose keys it may import.</summary>
+    /// <remarks>The floor stays a gap behind the clock, so that the clock still decides the floor of a recovery.</remarks>
+    public static RingDocument WithFirstRevisionFloor(RingDocument first, DateTimeOffset now) =>
+        first.Needing(NodeFeature.StrongRecovery) with { RevisionFloor = Math.Max(0, RevisionAt(now) - RevisionGap) };
+
+    /// <summary>The clock as a revision. Microseconds stay below 2^53, so JavaScript clients still read tokens exactly.</summary>
+    public static long RevisionAt(DateTimeOffset time) => time.ToUnixTimeMilliseconds() * 1_000;
 
     private static RingDocument WithSurvivors(RingDocument ring, RingDocument next, Func<Partition, bool> isAffected)
     {

@@ -45,7 +45,7 @@ internal static class RestoreRing
     {
         var age = Math.Max(0, (long)(now - request.TakenAt).TotalMicroseconds);
         var highest = Math.Min(Math.Max(request.HighestRevision, request.Source.RevisionFloor), MaximumRevisionFloor);
-        var floor = Math.Max(highest + age, minimumToken + (now.ToUnixTimeMilliseconds() * 1_000)) + RingRecovery.RevisionGap;
+        var floor = Math.Max(highest + age, minimumToken + RingRecovery.RevisionAt(now)) + RingRecovery.RevisionGap;
         return floor <= MaximumRevisionFloor
             ? floor
             : throw new RingChangeException("The backup's revisions cannot be raised any further. Move the data with export and import.");
