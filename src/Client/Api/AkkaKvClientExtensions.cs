@@ -123,7 +123,7 @@ public static class AkkaKvClientExtensions
             (Deleted)await RequestBuilder.SendAsync(client, RequestBuilder.Delete(KeyText.ToBytes(key), options), cancellationToken)
                 .ConfigureAwait(false);
 
-        /// <summary>Sends a write or transaction that has timed out again, so that it takes effect exactly once.</summary>
+        /// <summary>Sends a write or transaction that has timed out again, so that it takes effect at most once.</summary>
         /// <remarks>Retry a transaction within <see cref="Transact.RetryWindow"/>.</remarks>
         /// <param name="timeout">The exception of the earlier call.</param>
         /// <param name="cancellationToken">Stops the wait, not the request.</param>

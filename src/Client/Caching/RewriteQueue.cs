@@ -133,7 +133,7 @@ internal sealed class RewriteQueue(IAkkaKvClient client, TimeProvider time, int 
         var put = ClusterCache.PutOf(key, entry, now) with
         {
             Context = found.Context,
-            Condition = new WriteCondition(WriteConditionKind.ETagIs, found.ETag),
+            Condition = new WriteCondition(WriteConditionKind.ETagIs, found.ETag) { IsAdvisory = true },
         };
         return await client.SendAsync(put).ConfigureAwait(false) as RequestFailure;
     }

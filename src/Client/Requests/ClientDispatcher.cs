@@ -531,7 +531,8 @@ internal sealed class ClientDispatcher
 
         if (_keyWindows.TryHold(request)) return true;
         if (!link.Window.Allows(link.RequestsInFlight) || !link.RateBackoff.Allows(link.RequestsInFlight, now)) return false;
-        var body = request.Trace?.Prepend(request.Body) ?? request.Body;
+        var body = request.BodyAt(now);
+        if (request.Trace is { } trace) body = trace.Prepend(body);
         if (!link.TryEnqueue(request.Number, request.Kind, body, request.DeadlineOfAttempt(now), now)) return false;
         request.Attempts++;
         MarkSent(request, link, now);

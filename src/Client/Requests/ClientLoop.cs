@@ -97,9 +97,10 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
     /// <param name="span">Tagged with the responding node; null if tracing is off.</param>
     /// <param name="writer">See <see cref="PendingRequest.Writer"/>.</param>
     /// <param name="failsFast">See <see cref="PendingRequest.FailsFast"/>.</param>
+    /// <param name="ageMilliseconds">See <see cref="PendingRequest.AgeWhenTaken"/>.</param>
     public Task<T?> SendAsync<T>(
         MessageKind kind, byte[] body, Token token, TimeSpan? timeout, bool throws, CancellationToken cancellationToken,
-        Activity? span = null, (WriterPool Pool, WriteId Id)? writer = null, bool failsFast = false)
+        Activity? span = null, (WriterPool Pool, WriteId Id)? writer = null, bool failsFast = false, int ageMilliseconds = 0)
         where T : ClientReply
     {
         var deadline = _dispatcher.Now + (long)(timeout ?? _settings.Timeout).TotalMilliseconds;
@@ -108,6 +109,7 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
             Span = span,
             FailsFast = failsFast,
             Writer = writer,
+            AgeWhenTaken = ageMilliseconds,
         };
         Start(request, cancellationToken);
         return request.Task;

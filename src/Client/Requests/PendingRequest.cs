@@ -14,6 +14,9 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
 
     private int _outageReports;
     private int _extensions;
+
+    /// <summary>When the first attempt that may have taken effect was sent. Valid while <see cref="IsUncertain"/>.</summary>
+    private long _firstSentAt;
     private CancellationTokenRegistration _cancellation;
     private Action<PendingRequest>? _cancelled;
     private CancellationToken _cancellationToken;
@@ -41,6 +44,9 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
 
     /// <summary>True if <see cref="Deadline"/> does not apply while a node has the request, because the node tracks its progress.</summary>
     public bool IsLargeTransaction { get; init; }
+
+    /// <summary>The <see cref="WriteRequest.AgeMilliseconds"/> of a write that the caller has marked as a retry; otherwise 0.</summary>
+    public int AgeWhenTaken { get; init; }
 
     /// <summary>The link of the <see cref="SubmissionQueue"/>.</summary>
     public PendingRequest? Next { get; set; }
@@ -121,9 +127,19 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
     public bool IsReadResult(IProtocolMessage response) =>
         Kind == MessageKind.Get && response is Found { IsSloppy: false } or NotFound { IsSloppy: false };
 
+    /// <summary>The body of an attempt that is sent now. A retry carries the time since the first attempt.</summary>
+    public byte[] BodyAt(long now)
+    {
+        if (!(IsUncertain || AgeWhenTaken > 0) || !WritesOneKey) return Body;
+        var firstSentAt = AgeWhenTaken > 0 ? TakenAt - AgeWhenTaken : _firstSentAt;
+        var write = (WriteRequest)ProtocolCodec.Decode(Kind, Body);
+        return ProtocolCodec.Encode(write with { AgeMilliseconds = WriteRetries.ToAge(now - firstSentAt) });
+    }
+
     /// <summary>Sets the retry flag of a write, which also keeps it from being hedged.</summary>
     public void MarkAsRetry()
     {
+        if (!IsUncertain) _firstSentAt = SentAt;
         var request = ProtocolCodec.Decode(Kind, Body);
         if (request is Transact { WriteId: { } id } transaction) Body = ProtocolCodec.Encode(transaction with { WriteId = id.AsRetry() });
         else if (request is WriteRequest write)

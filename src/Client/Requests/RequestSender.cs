@@ -55,8 +55,10 @@ internal sealed class RequestSender(ClientLoop loop, ClientSettings settings)
             request = write with { WriteId = writer.Value.Id };
         }
 
+        var age = request is WriteRequest retry ? WriteRetries.AgeOf(retry, TimeProvider.System) : 0;
         return loop.SendAsync<T>(
-            ProtocolCodec.KindOf(request), ProtocolCodec.Encode(request), token, request.Timeout, throws, cancellationToken, span, writer);
+            ProtocolCodec.KindOf(request), ProtocolCodec.Encode(request), token, request.Timeout, throws, cancellationToken, span, writer,
+            ageMilliseconds: age);
     }
 
     /// <summary>The fast path for a put without options. Throws on failure.</summary>

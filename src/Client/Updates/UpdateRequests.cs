@@ -2,9 +2,9 @@ namespace AkkaKv.Protocol;
 
 /// <summary>Sends the read and the write of an <see cref="UpdateBatch"/>, and decides when they can do without a quorum.</summary>
 /// <remarks>
-/// <para>An update normally reads a quorum and writes on the condition that the key is unchanged. On an ordinary key, the condition only
-/// avoids siblings. An update that can merge them (<see cref="PendingUpdate.AllowsSiblings"/>) therefore writes with its context alone
-/// if the read was sloppy, the condition lacks a quorum, or the outcome of the conditional write is unknown.</para>
+/// <para>An update normally reads a quorum and writes on the condition that the key is unchanged. For an update that can merge siblings
+/// (<see cref="PendingUpdate.AllowsSiblings"/>), the condition is only advisory on an ordinary key. It writes with its context alone if
+/// the read was sloppy, the condition lacks a quorum, or the outcome of the conditional write is unknown.</para>
 /// <para>Merging cannot repair a fork from the client's own write: two increments of its counter would count as one. If a read misses
 /// the <see cref="LastWrite"/>, the update starts from that write instead, and the versions that were read remain as siblings.</para>
 /// <para>A strong key never loses its condition. Its reads are never sloppy, and a write of an existing value keeps its ETag. A client
@@ -48,7 +48,7 @@ internal sealed class UpdateRequests(IAkkaKvClient client, LastWrites lastWrites
 
         // Nodes of early releases return no context for a missing key, and a write without one would replace unseen values.
         var isConditionOptional = first.AllowsSiblings && !IsStrong(read) && !write.Context.IsEmpty;
-        if (isConditionOptional && IsSloppy(read)) write = write with { Condition = default };
+        if (isConditionOptional) write = write with { Condition = IsSloppy(read) ? default : write.Condition with { IsAdvisory = true } };
         var (reply, retry) = isConditionOptional
             ? await SendWithFallbackAsync(write).ConfigureAwait(false)
             : await WriteSender.SendAsync(client, write, CancellationToken.None).ConfigureAwait(false);

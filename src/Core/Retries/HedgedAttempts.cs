@@ -125,5 +125,6 @@ internal static class HedgedAttempts
     /// <summary>True if a write's hedge has failed without effect, so that the hedged attempt alone decides the outcome.</summary>
     public static bool IsRejectedHedge<TAttempt>(IHedgeableRequest<TAttempt> request, RequestFailure failure)
         where TAttempt : HedgedAttempt =>
-        request is { IsUncertain: true, Hedged: not null } && failure.Outcome == AttemptOutcome.NotApplied;
+        request is { IsUncertain: true, Hedged: not null }
+        && failure is { Outcome: AttemptOutcome.NotApplied } or { CauseCode: CauseCode.LaterWrite };
 }

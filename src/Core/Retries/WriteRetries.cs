@@ -15,6 +15,22 @@ internal static class WriteRetries
     /// </summary>
     public static bool IsResentAsRetry(int overdueCount) => overdueCount > OverdueResendLimit;
 
+    /// <summary>The time since the first attempt of a retry; 0 if it is unknown.</summary>
+    /// <remarks>
+    /// Only a lane measures how long a request was in transit. Otherwise the stamp of the ID may show a greater age than the sender has
+    /// given, and a greater age is the safer one.
+    /// </remarks>
+    public static int AgeOf(WriteRequest write, TimeProvider time)
+    {
+        if (write.WriteId is not { IsRetry: true } id) return 0;
+        if (write.IsAgeMeasured || id.Number < WriteId.FirstStamp) return Math.Max(0, write.AgeMilliseconds);
+        var sinceStamp = time.GetUtcNow().ToUnixTimeMilliseconds() - new HybridTimestamp(id.Number).UnixMilliseconds;
+        return Math.Max(write.AgeMilliseconds, ToAge(sinceStamp));
+    }
+
+    /// <summary>The <see cref="WriteRequest.AgeMilliseconds"/> for a known duration.</summary>
+    public static int ToAge(long milliseconds) => (int)Math.Clamp(milliseconds, 1, int.MaxValue);
+
     /// <summary>The reply for the caller, given the last reply and whether an earlier attempt may have taken effect.</summary>
     public static ClientReply Report(ClientReply reply, bool isUncertain) =>
         isUncertain && reply is RequestFailure { Outcome: AttemptOutcome.NotApplied } failure

@@ -304,6 +304,7 @@ internal static class ClientCodec
             WriteId = Id(own),
             Condition = Condition(own),
             IsStrict = own.IsStrict,
+            AgeMilliseconds = own.AgeMilliseconds,
         });
     }
 
@@ -343,6 +344,8 @@ internal static class ClientCodec
         Condition = (uint)request.Condition.Kind,
         ConditionText = request.Condition.Text,
         IsStrict = request.IsStrict,
+        AgeMilliseconds = request.AgeMilliseconds,
+        IsConditionAdvisory = request.Condition.IsAdvisory,
     };
 
     private static WriteId? Id(Wire.WriteHead head) => head.WriteId is { } id ? RecordCodec.FromWire(id) : null;
@@ -350,5 +353,5 @@ internal static class ClientCodec
     private static WriteCondition Condition(Wire.WriteHead head) =>
         head.Condition == 0 && head.ConditionText.Length == 0
             ? default
-            : new WriteCondition((WriteConditionKind)head.Condition, head.ConditionText);
+            : new WriteCondition((WriteConditionKind)head.Condition, head.ConditionText) { IsAdvisory = head.IsConditionAdvisory };
 }

@@ -120,6 +120,9 @@ public enum MessageKind
     /// <summary>A page of a node's keys.</summary>
     ReplicaKeys = 36,
 
+    /// <summary><see cref="Protocol.ConditionUnlock"/>.</summary>
+    ConditionUnlock = 37,
+
     /// <summary><see cref="Protocol.LaneHello"/>.</summary>
     LaneHello = 41,
 

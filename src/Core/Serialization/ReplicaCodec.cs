@@ -68,6 +68,12 @@ internal static class ReplicaCodec
 
     public static HintSettled FromWire(Wire.HintSettled wire) => new(wire.Key.Memory, new ReplicaId(wire.Target), wire.RecordHash);
 
+    public static Wire.ConditionUnlock ToWire(ConditionUnlock unlock) =>
+        new() { Key = Wrap(unlock.Key), LockCoordinator = unlock.Lock.Coordinator.Value, LockBeganAt = unlock.Lock.BeganAt.Value };
+
+    public static ConditionUnlock FromWire(Wire.ConditionUnlock wire) =>
+        new(wire.Key.Memory, new ConditionLock(new ReplicaId(wire.LockCoordinator), new HybridTimestamp(wire.LockBeganAt)));
+
     public static Wire.PartitionPrepare ToWire(PartitionPrepare prepare) =>
         new() { FirstToken = prepare.FirstToken, LastToken = prepare.LastToken, Round = prepare.Round };
 

@@ -12,6 +12,8 @@ internal static class ReplicaWire
         writer.Number(Wire.ReplicaRead.RegisterLimitBytesFieldNumber, (ulong)read.RegisterLimitBytes);
         writer.Number(Wire.ReplicaRead.PurgeNumberFieldNumber, read.PurgeNumber);
         writer.Fixed64(Wire.ReplicaRead.HolderFieldNumber, read.Holder.Value);
+        writer.Fixed64(Wire.ReplicaRead.LockCoordinatorFieldNumber, read.Lock.Coordinator.Value);
+        writer.Fixed64(Wire.ReplicaRead.LockBeganAtFieldNumber, read.Lock.BeganAt.Value);
     }
 
     public static ReplicaRead ReadRead(WireReader reader)
@@ -20,6 +22,7 @@ internal static class ReplicaWire
         var (knownHash, purgeNumber) = (0UL, 0UL);
         var registerLimitBytes = 0;
         var holder = default(ReplicaId);
+        var keyLock = default(ConditionLock);
         while (reader.Next())
         {
             switch (reader.Field, reader.Type)
@@ -36,6 +39,12 @@ internal static class ReplicaWire
                 case (Wire.ReplicaRead.HolderFieldNumber, WireType.Fixed64):
                     holder = new ReplicaId(reader.Fixed64());
                     break;
+                case (Wire.ReplicaRead.LockCoordinatorFieldNumber, WireType.Fixed64):
+                    keyLock = keyLock with { Coordinator = new ReplicaId(reader.Fixed64()) };
+                    break;
+                case (Wire.ReplicaRead.LockBeganAtFieldNumber, WireType.Fixed64):
+                    keyLock = keyLock with { BeganAt = new HybridTimestamp(reader.Fixed64()) };
+                    break;
                 case (Wire.ReplicaRead.PurgeNumberFieldNumber, WireType.Varint):
                     purgeNumber = reader.Varint();
                     break;
@@ -45,7 +54,13 @@ internal static class ReplicaWire
             }
         }
 
-        return new ReplicaRead(key, knownHash) { PurgeNumber = purgeNumber, RegisterLimitBytes = registerLimitBytes, Holder = holder };
+        return new ReplicaRead(key, knownHash)
+        {
+            PurgeNumber = purgeNumber,
+            RegisterLimitBytes = registerLimitBytes,
+            Holder = holder,
+            Lock = keyLock,
+        };
     }
 
     public static void Write(ref WireWriter writer, ReplicaStore store)
@@ -57,6 +72,8 @@ internal static class ReplicaWire
         writer.Flag(Wire.ReplicaStore.AsksForUnseenFieldNumber, store.AsksForUnseen);
         writer.Flag(Wire.ReplicaStore.OmitsValuesFieldNumber, store.OmitsValues);
         writer.Number(Wire.ReplicaStore.ReplacedExpiryFieldNumber, (ulong)store.ReplacedExpiry);
+        writer.Fixed64(Wire.ReplicaStore.LockCoordinatorFieldNumber, store.Lock.Coordinator.Value);
+        writer.Fixed64(Wire.ReplicaStore.LockBeganAtFieldNumber, store.Lock.BeganAt.Value);
     }
 
     public static ReplicaStore ReadStore(WireReader reader)
@@ -67,6 +84,7 @@ internal static class ReplicaWire
         var asksForUnseen = false;
         var omitsValues = false;
         var replacedExpiry = 0L;
+        var keyLock = default(ConditionLock);
         while (reader.Next())
         {
             switch (reader.Field, reader.Type)
@@ -92,6 +110,12 @@ internal static class ReplicaWire
                 case (Wire.ReplicaStore.ReplacedExpiryFieldNumber, WireType.Varint):
                     replacedExpiry = (long)reader.Varint();
                     break;
+                case (Wire.ReplicaStore.LockCoordinatorFieldNumber, WireType.Fixed64):
+                    keyLock = keyLock with { Coordinator = new ReplicaId(reader.Fixed64()) };
+                    break;
+                case (Wire.ReplicaStore.LockBeganAtFieldNumber, WireType.Fixed64):
+                    keyLock = keyLock with { BeganAt = new HybridTimestamp(reader.Fixed64()) };
+                    break;
                 default:
                     reader.Skip();
                     break;
@@ -105,6 +129,7 @@ internal static class ReplicaWire
             AsksForUnseen = asksForUnseen,
             OmitsValues = omitsValues,
             ReplacedExpiry = replacedExpiry,
+            Lock = keyLock,
         };
     }
 

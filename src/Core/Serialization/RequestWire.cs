@@ -64,6 +64,7 @@ internal static class RequestWire
             WriteId = write.WriteId,
             Condition = write.Condition,
             IsStrict = write.IsStrict,
+            AgeMilliseconds = write.AgeMilliseconds,
         };
     }
 
@@ -105,6 +106,7 @@ internal static class RequestWire
             WriteId = write.WriteId,
             Condition = write.Condition,
             IsStrict = write.IsStrict,
+            AgeMilliseconds = write.AgeMilliseconds,
         };
     }
 
@@ -190,6 +192,8 @@ internal static class RequestWire
             writer.Number(Wire.WriteHead.ConditionFieldNumber, (uint)request.Condition.Kind);
             writer.Text(Wire.WriteHead.ConditionTextFieldNumber, request.Condition.Text);
             writer.Flag(Wire.WriteHead.IsStrictFieldNumber, request.IsStrict);
+            writer.Number(Wire.WriteHead.AgeMillisecondsFieldNumber, (ulong)request.AgeMilliseconds);
+            writer.Flag(Wire.WriteHead.IsConditionAdvisoryFieldNumber, request.Condition.IsAdvisory);
         }
     }
 
@@ -254,18 +258,21 @@ internal static class RequestWire
         private bool _isGiven;
         private uint _condition;
         private string? _conditionText;
+        private bool _isConditionAdvisory;
         private WireWriteId _id;
 
         public int W { get; private set; }
 
         public bool IsStrict { get; private set; }
 
+        public int AgeMilliseconds { get; private set; }
+
         public readonly WriteId? WriteId => _id.Given();
 
         public readonly WriteCondition Condition =>
             _condition == 0 && _conditionText is null or ""
                 ? default
-                : new WriteCondition((WriteConditionKind)_condition, _conditionText ?? "");
+                : new WriteCondition((WriteConditionKind)_condition, _conditionText ?? "") { IsAdvisory = _isConditionAdvisory };
 
         public void Read(WireReader reader)
         {
@@ -288,6 +295,12 @@ internal static class RequestWire
                         break;
                     case (Wire.WriteHead.IsStrictFieldNumber, WireType.Varint):
                         IsStrict = reader.Flag();
+                        break;
+                    case (Wire.WriteHead.AgeMillisecondsFieldNumber, WireType.Varint):
+                        AgeMilliseconds = (int)reader.Varint();
+                        break;
+                    case (Wire.WriteHead.IsConditionAdvisoryFieldNumber, WireType.Varint):
+                        _isConditionAdvisory = reader.Flag();
                         break;
                     default:
                         reader.Skip();

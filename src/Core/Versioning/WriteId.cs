@@ -13,6 +13,9 @@ namespace AkkaKv.Protocol;
 /// <param name="IsRetry">True if the same write has been sent before, regardless of the outcome.</param>
 public readonly record struct WriteId(Guid Source, ulong Number, bool IsRetry = false)
 {
+    /// <summary>The stamp for January 1, 2020. Counter-based IDs stay below it.</summary>
+    internal static readonly ulong FirstStamp = HybridTimestamp.Of(1_577_836_800_000).Value;
+
     private const string RetryMark = ";retry";
 
     /// <summary>

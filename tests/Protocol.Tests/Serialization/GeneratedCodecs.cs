@@ -50,9 +50,24 @@ internal static class GeneratedLanes
     public static Wire.LaneAck ToWire(LaneAck ack) => new() { Session = ack.Session, Through = ack.Through, PrefersOthers = ack.PrefersOthers };
 
     public static LaneAck FromWire(Wire.LaneAck wire) => new(wire.Session, wire.Through) { PrefersOthers = wire.PrefersOthers };
-    public static Wire.ReplicaRead ToWire(ReplicaRead read) => new() { Key = Wrap(read.Key), KnownHash = read.KnownHash, Holder = read.Holder.Value, PurgeNumber = read.PurgeNumber, RegisterLimitBytes = read.RegisterLimitBytes };
+    public static Wire.ReplicaRead ToWire(ReplicaRead read) => new()
+    {
+        Key = Wrap(read.Key),
+        KnownHash = read.KnownHash,
+        Holder = read.Holder.Value,
+        PurgeNumber = read.PurgeNumber,
+        RegisterLimitBytes = read.RegisterLimitBytes,
+        LockCoordinator = read.Lock.Coordinator.Value,
+        LockBeganAt = read.Lock.BeganAt.Value,
+    };
 
-    public static ReplicaRead FromWire(Wire.ReplicaRead wire) => new(wire.Key.Memory, wire.KnownHash) { Holder = new ReplicaId(wire.Holder), PurgeNumber = wire.PurgeNumber, RegisterLimitBytes = wire.RegisterLimitBytes };
+    public static ReplicaRead FromWire(Wire.ReplicaRead wire) => new(wire.Key.Memory, wire.KnownHash)
+    {
+        Holder = new ReplicaId(wire.Holder),
+        PurgeNumber = wire.PurgeNumber,
+        RegisterLimitBytes = wire.RegisterLimitBytes,
+        Lock = new ConditionLock(new ReplicaId(wire.LockCoordinator), new HybridTimestamp(wire.LockBeganAt)),
+    };
 
     public static Wire.ReplicaStore ToWire(ReplicaStore store) => new()
     {
@@ -62,6 +77,8 @@ internal static class GeneratedLanes
         PurgeNumber = store.PurgeNumber,
         AsksForUnseen = store.AsksForUnseen,
         ReplacedExpiry = store.ReplacedExpiry,
+        LockCoordinator = store.Lock.Coordinator.Value,
+        LockBeganAt = store.Lock.BeganAt.Value,
     };
 
     public static ReplicaStore FromWire(Wire.ReplicaStore wire) => new(wire.Key.Memory, wire.Record.Memory)
@@ -70,6 +87,7 @@ internal static class GeneratedLanes
         PurgeNumber = wire.PurgeNumber,
         AsksForUnseen = wire.AsksForUnseen,
         ReplacedExpiry = wire.ReplacedExpiry,
+        Lock = new ConditionLock(new ReplicaId(wire.LockCoordinator), new HybridTimestamp(wire.LockBeganAt)),
     };
 
     public static Wire.ReplicaStored ToWire(ReplicaStored stored) => new() { Unseen = Wrap(stored.Unseen), PurgeNumber = stored.PurgeNumber };

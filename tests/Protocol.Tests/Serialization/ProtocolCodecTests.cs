@@ -39,7 +39,7 @@ public class ProtocolCodecTests
         Written=11 Deleted=12 Found=13 NotFound=14 ScanPage=15 Failure=16 MultiReply=17 ClientRing=18 Added=19 Acquired=20
         ReplicaRead=21 ReplicaStore=22 ReplicaScan=23 HintSettled=24 HintReport=25 RegisterPrepare=26 RegisterQuery=27 RegisterAccept=28
         ReplicaKeyScan=29 PartitionPrepare=30
-        ReplicaRecord=31 ReplicaStored=32 ReplicaRows=33 ReplicaRefusal=34 RegisterVote=35 ReplicaKeys=36
+        ReplicaRecord=31 ReplicaStored=32 ReplicaRows=33 ReplicaRefusal=34 RegisterVote=35 ReplicaKeys=36 ConditionUnlock=37
         LaneHello=41 LaneWelcome=42 LaneRefused=43 LaneFrame=44 LaneAck=45
         SignOfLife=51
         TreeQuery=61 LeafQuery=62 RecordQuery=63 RecordPush=64 EntryOffer=65 TreeHashes=71 LeafEntries=72 EntriesWanted=73
@@ -66,7 +66,7 @@ public class ProtocolCodecTests
         Assert.Equal("WantedReplicas=1 LargeRings=2 KeepConcurrent=3 MergedRecords=4 NodeReports=5 StrongKeys=6 CounterExpiry=7 StrongRecovery=8 RowStreams=9 KeyIndex=10 Gossip=11 Reclaim=12 AccessControl=13 Restore=15 ProtectedAkkaPort=16 Watch=17 Reservations=18 Channels=19 RestoreConflicts=20 OverdueWrites=21 PartitionPromises=25 Transactions=26 PasswordRotation=30 VectorReads=31 StepVectors=32 SloppyReads=33 Relays=34 DeleteHorizons=36 SecondCopies=38 ThirdCopies=43 DelegatedHints=44 PartitionSurveys=46 SharedRestores=47 IdleClientLanes=49 RingDeltas=50 ChangeLogs=51 Version030=100 Version040=101 Version050=102 Version060=103", string.Join(' ', Enum.GetValues<NodeFeature>().Select(feature => $"{feature}={(int)feature}")));
         Assert.Equal(
             "Overloaded=1 ReadOnly=2 Unreadable=3 StaleRing=4 Expired=5 Unreachable=6 TooManySiblings=7 Changed=20 Overdue=21 TreeNotReady=40 NotComparable=41 " +
-            "StalePurge=50 VectorFull=51 Unconfirmed=60 Rebuilding=61 IndexNotReady=62 NoSpace=63 MissingValues=64 NotRelayed=65",
+            "StalePurge=50 VectorFull=51 Unconfirmed=60 Rebuilding=61 IndexNotReady=62 NoSpace=63 MissingValues=64 NotRelayed=65 LockedByYounger=66 LockedByOlder=67",
             string.Join(' ', Enum.GetValues<RefusalReason>().Select(reason => $"{reason}={(int)reason}")));
         Assert.Equal(
             "None=0 Outdated=1 Copied=2 Removed=3 Occupied=4 Doubtful=5 Repeated=6",

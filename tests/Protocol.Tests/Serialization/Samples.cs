@@ -202,6 +202,18 @@ internal static class Samples
         ["replica-read-v1"] = new ReplicaRead(Bytes("name"), 0x0123_4567_89AB_CDEF),
         ["replica-store-v1"] = new ReplicaStore(Bytes("name"), RecordCodec.Encode(Versions.OneSibling())),
         ["replica-store-hint-v1"] = new ReplicaStore(Bytes("name"), RecordCodec.Encode(Versions.OneSibling())) { HintFor = new ReplicaId(0x1122) },
+        ["replica-read-locking-v1"] = new ReplicaRead(Bytes("name")) { Lock = new(new ReplicaId(0x1122), HybridTimestamp.Of(1_500, 2)) },
+        ["replica-store-conditional-v1"] = new ReplicaStore(Bytes("name"), RecordCodec.Encode(Versions.OneSibling()))
+        {
+            Lock = new(new ReplicaId(0x1122), HybridTimestamp.Of(1_500, 2)),
+        },
+        ["condition-unlock-v1"] = new ConditionUnlock(Bytes("name"), new(new ReplicaId(0x1122), HybridTimestamp.Of(1_500, 2))),
+        ["put-advisory-retry-v1"] = new Put("name", "value")
+        {
+            WriteId = new WriteId(new Guid(1, 2, 3, [4, 5, 6, 7, 8, 9, 10, 11]), 7, IsRetry: true),
+            AgeMilliseconds = 250,
+            Condition = new WriteCondition(WriteConditionKind.DoesNotExist) { IsAdvisory = true },
+        },
         ["hint-settled-v1"] = new HintSettled(Bytes("name"), new ReplicaId(0x1122), 0x0123_4567_89AB_CDEF),
         ["delegated-hint-v1"] = new DelegatedHint(Replica, FirstToken: 16, LastToken: 31, OldestAt: 1_500),
         ["hint-report-v1"] = new HintReport(new byte[] { 0x05, 0x80 }, 16),

@@ -307,6 +307,8 @@ internal sealed class Checker
         if (!missed.IsEmpty)
             throw new SimulationFault(
                 $"{attempt} was acknowledged without replacing {history.Print(missed)}, which was acknowledged earlier.");
+        // A retry cannot tell whether a version that is close to its first attempt precedes it.
+        if (attempt.Request is WriteRequest { AgeMilliseconds: > 0 }) return;
         if (health.FirstOrDefault(birth => attempt.Older.Contains(birth.Place) && birth.Write != attempt.Call.Write) is { } beside)
             throw new SimulationFault($"{attempt} was acknowledged as a sibling of {beside}, which was acknowledged earlier.");
     }

@@ -22,9 +22,6 @@ internal sealed record Receipt(ReadOnlyMemory<byte> Context, string ETag, string
 /// </remarks>
 internal sealed class ClientOracle(Simulation simulation, bool haveSteadyClocks)
 {
-    /// <summary>How long an abandoned attempt can still run: until it is overdue, plus a delay that passes for jitter.</summary>
-    private static readonly long OverdueMicroseconds = (SimNode.Overdue.RetryMilliseconds + 25) * 1_000;
-
     private readonly Dictionary<ClientWrite, Operation> _writes = [];
 
     /// <summary>A client sends a write for the first time.</summary>
@@ -96,7 +93,6 @@ internal sealed class ClientOracle(Simulation simulation, bool haveSteadyClocks)
         : simulation.PolicyOf(write.Key) == ConflictPolicy.LastWriteWins ? "timestamps decide"
         : write.WasAbandoned ? "the client abandoned an attempt"
         : !haveSteadyClocks ? "clocks jump"
-        : put.BeganAt - write.AcknowledgedAt < OverdueMicroseconds ? "the attempt was not overdue yet"
         : null;
 
     /// <summary>True if the client asks to replace whatever the key holds.</summary>

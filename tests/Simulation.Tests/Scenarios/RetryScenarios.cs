@@ -92,6 +92,66 @@ public sealed class RetryScenarios
         Assert.Equal(["v2"], _cluster.ReadAll("C", _key));
     }
 
+    [Theory]
+    [InlineData("A")]
+    [InlineData("B")]
+    public void Retry_should_change_nothing_if_its_first_attempt_was_replaced(string coordinator)
+    {
+        var id = _cluster.NextId();
+        var first = _cluster.Put(_key, "unpaid", w: 3, id: id);
+        var written = _cluster.Send<Written>("A", first);
+        _cluster.Send<Written>("C", _cluster.Put(_key, "PAID", written.Context, w: 3));
+        if (coordinator == "B") _cluster.CutOff("A");
+
+        var retry = new Call { Request = (Put)Again(first, id).Request with { W = Consistency.Default }, Write = first.Write };
+        _cluster.Send<Written>(coordinator, retry);
+
+        _cluster.Heal();
+        Assert.Equal(["PAID"], _cluster.ReadAll("C", _key));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Retry_should_not_be_applied_if_the_key_has_changed_and_the_nodes_have_restarted(bool isDeleted)
+    {
+        var id = _cluster.NextId();
+        var first = _cluster.Put(_key, "login", w: 3, id: id);
+        _cluster.Send<Written>("A", first);
+        _cluster.Simulation.Wait(100);
+        _cluster.Send("A", isDeleted ? _cluster.Delete(_key) : _cluster.Put(_key, "later"));
+        _cluster.Settle();
+        foreach (var node in _cluster.Simulation.Nodes)
+        {
+            _cluster.TakeDown(node.Name);
+            _cluster.BringBack(node.Name);
+        }
+
+        var failure = _cluster.Send<RequestTimeout>("A", Aged(first, id));
+
+        Assert.Equal(CauseCode.LaterWrite, failure.CauseCode);
+        Assert.DoesNotContain("login", RetryingClient.ValuesOf(_cluster.Send("B", ScriptedCluster.Get(_key, r: 3))));
+    }
+
+    [Fact]
+    public void Retry_of_a_lost_delete_should_remove_only_what_preceded_its_first_attempt()
+    {
+        _cluster.Simulation.Wait(100);
+        var lost = _cluster.Delete(_key);
+        _cluster.Send<Written>("A", _cluster.Put(_key, "new job"));
+
+        _cluster.Send<Deleted>("A", Aged(lost, ((WriteRequest)lost.Request).WriteId!.Value));
+
+        Assert.Contains("new job", _cluster.ReadAll("B", _key));
+    }
+
+    /// <summary>A retry whose first attempt was sent when the scenario began.</summary>
+    private Call Aged(Call first, WriteId id) => new()
+    {
+        Request = (WriteRequest)Again(first, id).Request with { AgeMilliseconds = (int)(_cluster.Simulation.Events.Now / 1_000) },
+        Write = first.Write,
+    };
+
     private (WriteId Id, Call Call) TakesEffectAtAOnly(string value)
     {
         _cluster.Cut("A", "B");

@@ -37,7 +37,7 @@ public sealed class DeleteAfterFailoverScenarios
         FailOver();
         Write(West, new Delete(Key));
 
-        Write(West, new Put(Key, "new") { Condition = new(WriteConditionKind.DoesNotExist) });
+        Write(West, new Put(Key, "new") { Condition = new(WriteConditionKind.DoesNotExist), W = Consistency.LocalQuorum });
 
         Assert.Equal(["new"], HealAndRead());
     }

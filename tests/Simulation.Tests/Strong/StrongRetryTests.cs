@@ -148,9 +148,11 @@ public sealed class StrongRetryTests
     [Fact]
     public void Retry_after_the_key_became_ordinary_should_be_applied_only_if_it_is_new()
     {
-        var (applied, lost) = (_cluster.StampedPut("a"), _cluster.StampedPut("c"));
+        var applied = _cluster.StampedPut("a");
         var written = _cluster.Send<Written>(applied);
         _cluster.Send<Written>(new Put(Key, "b"));
+        _cluster.Simulation.Wait(2_000);
+        var lost = _cluster.StampedPut("c");
         _cluster.SetRule(ConflictPolicy.Siblings);
 
         Assert.Equal(written.Version, _cluster.Retry<Written>(applied).Version);

@@ -18,6 +18,9 @@ internal sealed class SimClient
     private readonly bool _isWeak;
     private int _left;
 
+    /// <summary>When the current request was first sent, in microseconds.</summary>
+    private long _sentAt;
+
     public SimClient(Simulation simulation, int requests)
     {
         _simulation = simulation;
@@ -81,7 +84,7 @@ internal sealed class SimClient
             {
                 var again = new Call
                 {
-                    Request = write with { WriteId = id.AsRetry() },
+                    Request = write with { WriteId = id.AsRetry(), AgeMilliseconds = WriteRetries.ToAge((_simulation.Events.Now - _sentAt) / 1_000) },
                     Write = call.Write,
                     Floor = call.Floor,
                     HasWrongContext = call.HasWrongContext,
@@ -104,6 +107,7 @@ internal sealed class SimClient
 
     private Call Draw()
     {
+        _sentAt = _simulation.Events.Now;
         var key = _simulation.NextKey();
         var receipt = Remembered(key);
 

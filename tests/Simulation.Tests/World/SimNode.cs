@@ -505,7 +505,8 @@ internal sealed class SimNode : ICoordinatorPort
             if (refusal.Reason == RefusalReason.StalePurge) attempt.Answers.Clear();
         }
 
-        if (reply is ReplicaRecord && attempt is { IsFinished: false, HasAskedForDot: false } && attempt.Turn == turn) Read(attempt, from, known);
+        if (reply is ReplicaRecord && attempt is { IsFinished: false, HasAskedForDot: false } && attempt.Turn == turn && IsAwaited(attempt, number))
+            Read(attempt, from, known);
         if (reply is DotAssigned assigned && attempt is not null) (attempt.Record, attempt.IsRepeat) = (assigned.Record, assigned.IsRepeat);
         // Versions that the write finds in its local replica, when rereading for owners that have purged, also count as discovered.
         if (from == this && number > attempt?.DotRequestNumber && attempt is { IsFinished: false, Record: { } made } && reply is ReplicaRecord { Record.IsEmpty: false } held
@@ -521,6 +522,10 @@ internal sealed class SimNode : ICoordinatorPort
         Queue.OnResponse(number, reply);
         Queue.Advance();
     }
+
+    /// <summary>A conditional write abandons its read if the key is locked.</summary>
+    private bool IsAwaited(Attempt attempt, ulong number) => attempt.Request is not WriteRequest { Condition.IsExact: true }
+        || Coordinator.Operations.InFlight.Any(operation => operation.PendingRequests.Contains(number));
 
     private static void Read(Attempt attempt, SimNode from, DotSet? known) =>
         attempt.Answers[from] = attempt.Answers.GetValueOrDefault(from) is { } before ? before.Union(known ?? DotSet.Empty) : known;

@@ -323,8 +323,12 @@ internal class SimStorage : IStorePort, IStoreObserver
         }
 
         if (born is not [var sibling]) throw new SimulationFault($"{attempt} changed {held} to {record}, with {born.Count} new dots.");
+        // A retry spares the versions that may be later than its first attempt. The clients' checks judge which those are.
+        var spared = history.MaximalOf(known)
+            .Where(other => dotRequest.FirstAttempt is not null && record.Siblings.Any(kept => kept.Dot == other.Dot)).ToList();
+
         // A version that is already superseded may have a later timestamp, from a clock that was ahead.
-        var late = history.CertainOf(known).FirstOrDefault(other => other.Stamp >= sibling.Timestamp);
+        var late = history.CertainOf(known).Except(spared).FirstOrDefault(other => other.Stamp >= sibling.Timestamp);
         if (late is not null)
             throw new SimulationFault($"{attempt} has timestamp {sibling.Timestamp} but supersedes {late} at {late.Stamp}.");
 
@@ -343,6 +347,8 @@ internal class SimStorage : IStorePort, IStoreObserver
         }
 
         var past = isBlind ? attempt.Past.Union(known) : attempt.Past;
+        if (spared.Count > 0)
+            past = past.Places().Where(place => sibling.Past.Covers(history.Births[place].Dot)).Aggregate(DotSet.Empty, (all, place) => all.With(place));
 
         // A write also supersedes the known copies of itself, and of the write that its context names.
         var own = history.OwnWriteOf(request.Context) is { } named && history.MaximalOf(known).Contains(named) ? named.Write : null;

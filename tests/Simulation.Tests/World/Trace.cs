@@ -47,8 +47,9 @@ internal sealed class Trace
         AttemptId attempt => $"{attempt.Decision.ToString()[..8]}.{attempt.Number}",
         KeyRead read => $"{read.Status} tag {read.Tag}",
         WriteRequest write => $"{write.GetType().Name} {Text(write.Key)} W={write.W}{(write.Context.IsEmpty ? "" : " context")} "
-            + $"{write.Condition.Kind} {write.WriteId?.Number}{(write.WriteId?.IsRetry == true ? " again" : "")}",
-        ReplicaRead read => $"read {Text(read.Key)}",
+            + $"{write.Condition.Kind} {write.WriteId?.Number}{(write.WriteId?.IsRetry == true ? $" again after {write.AgeMilliseconds} ms" : "")}",
+        ReplicaRead read => $"{(read.Lock == default ? "read" : "lock")} {Text(read.Key)}",
+        ConditionUnlock unlock => $"unlock {Text(unlock.Key)}",
         ReplicaRecord { Hash: 0 } => "no record",
         ReplicaRecord { Record.IsEmpty: true } => "the same record",
         ReplicaRecord record when RegisterCodec.IsRegister(record.Record) => Short(RegisterCodec.Decode(record.Record)),

@@ -19,4 +19,10 @@ internal enum CauseCode
 
     /// <summary><see cref="BadRequest"/>: the stamp of the write ID is too far in the future.</summary>
     StampAhead = 5,
+
+    /// <summary><see cref="RequestTimeout"/>: a retry was not applied, because it could have undone a later write.</summary>
+    LaterWrite = 6,
+
+    /// <summary><see cref="RequestTimeout"/>: a conditional write was stored, but so was a write that its check had not seen.</summary>
+    ConcurrentWrite = 7,
 }

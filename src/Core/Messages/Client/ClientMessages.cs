@@ -71,6 +71,15 @@ public readonly record struct WriteCondition(WriteConditionKind Kind, string Tex
     /// <summary>True for a <see cref="StillMissing"/> condition. Not serialized, so this node must coordinate the write.</summary>
     internal bool ComparesTag { get; private init; }
 
+    /// <summary>
+    /// True if the writer can merge siblings, and uses the condition only to avoid them. On an ordinary key, such a write is as available
+    /// as one without a condition, and two that start from the same state can both succeed.
+    /// </summary>
+    internal bool IsAdvisory { get; init; }
+
+    /// <summary>True if at most one of the writes that start from the same state may succeed.</summary>
+    internal bool IsExact => Kind != WriteConditionKind.None && !IsAdvisory;
+
     /// <summary>Holds if a strong key has had no value since it was read with this <see cref="KeyRead.Tag"/>.</summary>
     internal static WriteCondition StillMissing(ulong tag) =>
         new(WriteConditionKind.DoesNotExist, tag.ToString(CultureInfo.InvariantCulture)) { ComparesTag = true };
@@ -110,6 +119,12 @@ public abstract record WriteRequest : ClientRequest
     /// <summary>How much longer than usual the request was in transit. Set with <see cref="ReceivedAt"/>.</summary>
     internal int DelayMilliseconds { get; set; }
 
+    /// <summary>For a retry, how long before it the first attempt was sent; 0 or less if that is unknown.</summary>
+    internal int AgeMilliseconds { get; set; }
+
+    /// <summary>True if <see cref="AgeMilliseconds"/> includes the time in transit. Never sent.</summary>
+    internal bool IsAgeMeasured { get; set; }
+
     /// <summary>W: the number of replicas that must sync the write to disk before the node responds.</summary>
     public Consistency W { get; init; }
 
@@ -117,11 +132,10 @@ public abstract record WriteRequest : ClientRequest
     public WriteId? WriteId { get => _hasWriteId ? _writeId : null; init => (_hasWriteId, _writeId) = (value.HasValue, value ?? default); }
 
     /// <summary>
-    /// Checked against a quorum read (R) before the write, and again when the coordinator applies the write. The write supersedes exactly
-    /// the versions that were checked, or those in <see cref="ClientRequest.Context"/> if it is set. Conditional writes are therefore
-    /// serialized on each coordinator. This is a check, not a lock: two writes that pass it on different nodes, for example during a
-    /// network partition, both succeed, and their values become siblings. If the check fails, nothing is written, and the response is
-    /// <see cref="PreconditionFailed"/> or <see cref="VersionMismatch"/>.
+    /// Of the conditional writes that start from one state of the key, at most one succeeds. That needs a majority of the key's replicas
+    /// in all data centers, or in the local one if <see cref="W"/> is a number or <see cref="Consistency.LocalQuorum"/>. The write
+    /// supersedes the versions that were checked, or those in <see cref="ClientRequest.Context"/> if it is set. If the check fails,
+    /// nothing is written, and the response is <see cref="PreconditionFailed"/> or <see cref="VersionMismatch"/>.
     /// </summary>
     public WriteCondition Condition { get; init; }
 

@@ -41,6 +41,9 @@ public readonly record struct Consistency(int Code)
     /// <summary>False for a level that only newer releases know.</summary>
     public bool IsKnown => Code >= EachQuorumCode;
 
+    /// <summary>True if the level counts the owners in other data centers.</summary>
+    internal bool SpansDataCenters => this == Quorum || this == EachQuorum || this == All;
+
     /// <summary>Creates a level that requires this many replicas, but at least one.</summary>
     public static Consistency Of(int replicas) => new(Math.Max(1, replicas));
 

@@ -111,11 +111,24 @@ public sealed record RequestTimeout(int Acks, int Required) : RequestFailure
             : " A read is safe to repeat. A write may have taken effect: resend it with the same write ID, marked as a retry.");
 
     /// <summary>True if every further retry with the same write ID fails in the same way.</summary>
-    internal bool IsUnresolvable => CauseCode is CauseCode.ExpiredWriteId or CauseCode.RestoredKeys;
+    internal bool IsUnresolvable =>
+        CauseCode is CauseCode.ExpiredWriteId or CauseCode.RestoredKeys or CauseCode.LaterWrite or CauseCode.ConcurrentWrite;
 
     internal static RequestTimeout OfExpiredWriteId() => new(0, 0) { Cause = ExpiredWriteId, CauseCode = CauseCode.ExpiredWriteId };
 
     internal static RequestTimeout OfRestoredKeys() => new(0, 0) { Cause = RestoredKeys, CauseCode = CauseCode.RestoredKeys };
+
+    internal static RequestTimeout OfLaterWrite() => new(0, 0)
+    {
+        Cause = "The retry was not applied, because the key may have been changed or deleted since the first attempt.",
+        CauseCode = CauseCode.LaterWrite,
+    };
+
+    internal static RequestTimeout OfConcurrentWrite() => new(0, 0)
+    {
+        Cause = "The condition could not be confirmed, because another write changed the key at the same time.",
+        CauseCode = CauseCode.ConcurrentWrite,
+    };
 }
 
 /// <summary>The node is at its request limit. Nothing was written.</summary>

@@ -37,6 +37,9 @@ public sealed record ReplicaRead(ReadOnlyMemory<byte> Key, ulong KnownHash = 0) 
     /// </summary>
     internal ReplicaId Holder { get; init; }
 
+    /// <summary>The lock to take before the read, if the read is for a condition.</summary>
+    internal ConditionLock Lock { get; init; }
+
     internal override Token? RowToken => Token.Of(Key.Span);
 }
 
@@ -81,6 +84,12 @@ public sealed record ReplicaStore(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte>
     /// version's hash. A wrong value only causes a disk read.
     /// </summary>
     internal long ReplacedExpiry { get; init; }
+
+    /// <summary>
+    /// Set for a conditional write. The receiver releases the lock, and returns its record in <see cref="ReplicaStored.Unseen"/> if it has
+    /// seen any write that this record has not.
+    /// </summary>
+    internal ConditionLock Lock { get; init; }
 
     internal override Token? RowToken => Token.Of(Key.Span);
 }
@@ -170,8 +179,8 @@ public sealed record ReplicaRecord(ulong Hash, ReadOnlyMemory<byte> Record) : Re
 public sealed record ReplicaStored : ReplicaReply
 {
     /// <summary>
-    /// The replica's encoded record, if the request set <see cref="ReplicaStore.AsksForUnseen"/> and the replica holds versions that the
-    /// new record has not seen; otherwise empty.
+    /// The replica's encoded record, if the request set <see cref="ReplicaStore.AsksForUnseen"/> or is a conditional write, and the
+    /// replica holds versions that the new record has not seen; otherwise empty.
     /// </summary>
     public ReadOnlyMemory<byte> Unseen { get; init; }
 
@@ -266,6 +275,12 @@ public enum RefusalReason
 
     /// <summary>A relay cannot pass the request to the replica. The sender must send it directly.</summary>
     NotRelayed = 65,
+
+    /// <summary>A younger conditional write has locked the key. The sender keeps its locks, and reads again later.</summary>
+    LockedByYounger = 66,
+
+    /// <summary>An older conditional write has locked the key. The sender releases its locks, and reads again later.</summary>
+    LockedByOlder = 67,
 }
 
 /// <summary>The replica has not executed the request, and will not.</summary>

@@ -154,6 +154,20 @@ internal sealed class ClockMonitor
         }
     }
 
+    /// <summary>The lowest timestamp, in Unix milliseconds, that a node can have given to a write since a moment.</summary>
+    /// <param name="monotonic">The moment, by this node's monotonic clock.</param>
+    /// <param name="peer">The node; null for this one. A peer without readings may be behind by the whole tolerance.</param>
+    public long LowestReadingAt(long monotonic, ReplicaId? peer)
+    {
+        lock (_gate)
+        {
+            var lead = Lead(out var physical);
+            var offset = physical - Math.Max(0, lead) - Monotonic.Milliseconds(_time);
+            if (peer is not { } id) return monotonic + offset;
+            return monotonic + (_peers.TryGetValue(id, out var clock) ? Math.Min(offset, clock.Lower) : offset - ToleranceMilliseconds);
+        }
+    }
+
     /// <summary>True if a peer's readings are too imprecise to tell delay from skew.</summary>
     public bool NeedsRoundTrip(ReplicaId peer)
     {

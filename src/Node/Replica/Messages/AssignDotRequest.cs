@@ -74,6 +74,18 @@ internal sealed record AssignDotRequest : ReplicaRequest, ILocalKeyRequest
     /// </summary>
     public long ProtectedSince { get; set; } = long.MaxValue;
 
+    /// <summary>The lock that the write releases once it is readable; the default for none.</summary>
+    public ConditionLock Lock { get; set; }
+
+    /// <summary>Set for the retry of a put or delete that knows its age.</summary>
+    public FirstAttempt? FirstAttempt { get; set; }
+
+    /// <summary>Set by the store for the retry of a put or delete.</summary>
+    public WriteHistory? History { get; set; }
+
+    /// <summary>The key's conflict policy.</summary>
+    public ConflictPolicy Policy { get; init; }
+
     /// <summary>True for a delete that must also remove versions that other data centers have not replicated yet.</summary>
     public bool HasHorizon { get; set; }
 
@@ -84,8 +96,9 @@ internal sealed record AssignDotRequest : ReplicaRequest, ILocalKeyRequest
     /// The time of the delete's horizon (<see cref="DeleteHorizons"/>); null for none. A clock within tolerance gives no later write an
     /// earlier timestamp.
     /// </summary>
-    public long? Horizon =>
-        HasHorizon ? Math.Min(Now - Math.Max(0, ClockLeadMilliseconds), ProtectedSince) - ClockMonitor.ToleranceMilliseconds : null;
+    public long? Horizon => HasHorizon ? Math.Min(BeganAt, ProtectedSince) - ClockMonitor.ToleranceMilliseconds : null;
+
+    private long BeganAt => Now - Math.Max(0, ClockLeadMilliseconds) - (FirstAttempt?.AgeMilliseconds ?? 0);
 
     /// <summary>A clock that is known to be behind must not put the write before the horizon of an earlier delete.</summary>
     public HybridTimestamp EarliestTimestamp =>

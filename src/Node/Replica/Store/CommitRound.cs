@@ -69,6 +69,9 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
     /// <summary>The rows whose further writes are parked until this round has ended.</summary>
     public List<RowId> DeferredRows { get; } = [];
 
+    /// <summary>The locks of the round's conditional writes, which are released when the round has ended.</summary>
+    public List<(Token Token, ConditionLock Lock)> Locks { get; } = [];
+
     /// <summary>The number of writes whose responses wait for this commit.</summary>
     public int Writers => _writers.Count;
 
@@ -216,7 +219,17 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
     }
 
     /// <summary>Queues a response that is sent when the round commits.</summary>
-    public void ReplyAfterCommit(in PendingWrite write, ReplicaReply reply) => ReplyAfterCommit(write.Caller, write.Work.Number, reply);
+    public void ReplyAfterCommit(in PendingWrite write, ReplicaReply reply)
+    {
+        var keyLock = write.Work.Request switch
+        {
+            ReplicaStore store => store.Lock,
+            AssignDotRequest request => request.Lock,
+            _ => default,
+        };
+        if (keyLock != default) Locks.Add((write.Row.Token, keyLock));
+        ReplyAfterCommit(write.Caller, write.Work.Number, reply);
+    }
 
     /// <inheritdoc cref="ReplyAfterCommit(in PendingWrite, ReplicaReply)"/>
     public void ReplyAfterCommit(object caller, ulong number, ReplicaReply reply) => _writers.Add((caller, number, reply));
@@ -232,6 +245,7 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
     {
         _writers.Clear();
         DeferredRows.Clear();
+        Locks.Clear();
         foreach (var row in CollectionsMarshal.AsSpan(_rowPool)[.._rows.Count]) row.Reset(default, default);
         if (_rowPool.Count > KeptRows) _rowPool.RemoveRange(KeptRows, _rowPool.Count - KeptRows);
         _rows.Clear();

@@ -13,7 +13,7 @@ internal readonly record struct WriteOutcome(Record? Record, bool IsChanged, Rep
     /// <summary>True if the write got no new dot, because it had already taken effect.</summary>
     public bool IsRepeat { get; init; }
 
-    /// <summary>Why an update does not fit the key's value.</summary>
+    /// <summary>Why an update does not fit the key's value, or a retry cannot be applied.</summary>
     public RequestFailure? Failure { get; init; }
 
     /// <inheritdoc cref="MergeableOutcome.Evictions"/>
@@ -43,6 +43,7 @@ internal sealed class RecordMerge
     public const int MaximumEntries = 200;
 
     private static readonly WriteOutcome Overdue = new(null, false, new(RefusalReason.Overdue, "the key may have a later write"));
+    private static readonly WriteOutcome Undecidable = new(null, false) { Failure = RequestTimeout.OfLaterWrite() };
 
     private readonly ReplicaId _self;
     private readonly HybridLogicalClock _clock;
@@ -98,6 +99,14 @@ internal sealed class RecordMerge
         var written = request.Version(
             new Dot(actor, (stored?.Vector.CounterOf(actor) ?? 0) + 1), TimestampAfter(stored?.LatestTimestamp ?? default, request));
 
+        if (request.History is { Dot.Counter: > 0 } replaced && previousDot == default && stored?.Knows(written) != true)
+        {
+            // The first attempt took effect, and was superseded. If the record has not seen it, a purge has removed the rest.
+            if (stored?.Vector.Covers(replaced.Dot) != true) return Undecidable;
+            if (stored.Siblings.All(sibling => sibling.Dot != replaced.Dot))
+                stored = RetryMarks.Mark(stored, replaced.Dot, written.WriteId);
+        }
+
         var isRepeat = stored is not null
             && (stored.Knows(written) || (previousDot != default && stored.Vector.Covers(previousDot)));
         if (isRepeat && RetryMarks.ActionFor(stored!, written, request) is var action and not RepeatAction.Rewrite)
@@ -111,12 +120,24 @@ internal sealed class RecordMerge
 
         if (stored is not null && HasProtectedVersion(stored, written, request)) return Overdue;
 
+        var later = request.FirstAttempt?.LaterVersionsIn(stored, written, request) ?? [];
+        if (request.FirstAttempt is { } first)
+        {
+            var hasDot = isRepeat || previousDot != default;
+            if (!hasDot && first.IsUndecidable(stored, later, request, wasPurged: Purges.NumberOf(token) > 0)) return Undecidable;
+            if (!later.IsEmpty || request.Policy == ConflictPolicy.LastWriteWins)
+                written = written with { Timestamp = first.Backdate(_clock.Next(), stored, later) };
+        }
+
         var causalContext = request.Supersedes;
         if (PrunedFrom(token, stored) is { IsEmpty: false } pruned) causalContext = causalContext.Without(pruned.ToHashSet());
         if (AdvanceEpochsIfDataLost(actor, stored, request.Supersedes)) written = written with { Dot = new Dot(ActorOf(token), 1) };
 
         var supersedesAllStored = request.SupersedesLocalVersions || (request.KeepsSiblings && stored?.IsGone(request.ExpiredBy) == true);
         var past = supersedesAllStored && stored is not null ? causalContext.Merge(stored.Vector) : causalContext;
+        if (!later.IsEmpty && (supersedesAllStored || request.Context is null))
+            past = FirstAttempt.PastWithout(later, stored!, request.Context).Without(PrunedFrom(token, stored).ToHashSet());
+
         // A fallback node may have handed off the record with the previous dot.
         if (isRepeat || previousDot != default) written = written with { WriteId = written.WriteId.AsRetry() };
         if (request.KeepsHistory && written.IsTombstone && stored is { HasMergeable: true })
@@ -205,6 +226,7 @@ internal sealed class RecordMerge
     public byte[]? AssignDotToPlain(Token token, ReadOnlySpan<byte> stored, AssignDotRequest request)
     {
         var isBlind = request is { SupersedesLocalVersions: true, IsConditional: false, Supersedes.IsEmpty: true, Observed.IsEmpty: true };
+        if (request.Write.WriteId!.Value.IsRetry) return null;
         if (!isBlind || request.HasHorizon || (request.Write is Put put && put.Value.Length > Limits.MaximumBytes)) return null;
         if (ClockLeads.LeadOf(request.Write.WriteId!.Value.Number, request.Now) > 0) return null;
 

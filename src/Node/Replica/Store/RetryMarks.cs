@@ -51,10 +51,12 @@ internal static class RetryMarks
     }
 
     /// <summary>Adds a mark for the first attempt of a write, which is one of the siblings.</summary>
-    public static Record Mark(Record stored, Sibling written) => new(
-        stored.Vector,
-        stored.Siblings,
-        [.. stored.SupersededCopies, new(stored.Siblings.First(written.IsSameWriteAs).Dot, written.WriteId.AsFirst())]);
+    public static Record Mark(Record stored, Sibling written) =>
+        Mark(stored, stored.Siblings.First(written.IsSameWriteAs).Dot, written.WriteId);
+
+    /// <summary>Adds a mark for an attempt that the record has seen.</summary>
+    public static Record Mark(Record stored, Dot dot, WriteId id) =>
+        new(stored.Vector, stored.Siblings, [.. stored.SupersededCopies, new(dot, id.AsFirst())]);
 
     /// <summary>True if <paramref name="held"/> has a mark that <paramref name="written"/> lacks.</summary>
     public static bool AnyMissing(Record written, Record held)

@@ -39,6 +39,7 @@ internal sealed class RoundWriter(
 
     /// <summary>The positions in the group of the writes whose rows neither round has.</summary>
     private readonly List<int> _toLookUp = new(GroupLimit);
+    private readonly OverwriteHistory _replaced = new(time);
     private CommitRound? _committing;
     private long _now;
 
@@ -251,6 +252,8 @@ internal sealed class RoundWriter(
         // Read the purge number before the record: a stale number only causes a retry, but a newer one could resurrect a deleted key.
         var purgeNumber = merge.Purges.NumberOf(row.Id.Token);
         var replacedExpiry = StoredDigests.ExpiryOf(row.Span);
+        _replaced.Add(row);
+        if (dotRequest.Write is (Put or Delete) and { WriteId: { IsRetry: true } id }) dotRequest.History = _replaced.Of(row.Id.Token, id);
         if (dotRequest.HintsFor.Count == 0 && merge.AssignDotToPlain(row.Id.Token, row.Span, dotRequest) is { } plain)
         {
             if (RejectIfNoSpace(write, row, dotRequest, plain)) return;
@@ -316,6 +319,7 @@ internal sealed class RoundWriter(
             return;
         }
 
+        _replaced.Add(row);
         if (store.OmitsValues)
         {
             StoreDelta(round, write, row, store);
@@ -337,10 +341,15 @@ internal sealed class RoundWriter(
         if (store.HintFor != default) Hints?.Store(round, store.Key, store.HintFor, row.Record!, store.Record.Length);
 
         // If the store already had the record, nothing was written, but the acknowledgment still waits for this round.
-        round.ReplyAfterCommit(write, store.AsksForUnseen && RecordMerge.UnseenBy(incoming, row.Record!) is { } held
-            ? new ReplicaStored { Unseen = RecordCodec.Encode(held), PurgeNumber = merge.Purges.NumberOf(row.Id.Token) }
-            : Stored);
+        var hasUnseen = store.AsksForUnseen && RecordMerge.UnseenBy(incoming, row.Record!) is not null;
+        round.ReplyAfterCommit(write, Acknowledgment(row, store, incoming, hasUnseen));
     }
+
+    /// <summary>Includes the merged record if the sender must know it. A conditional write must know every write that it missed.</summary>
+    private ReplicaStored Acknowledgment(RoundRow row, ReplicaStore store, Record incoming, bool hasUnseen) =>
+        hasUnseen || (store.Lock != default && !incoming.Vector.Descends(row.Record!.Vector))
+            ? new ReplicaStored { Unseen = row.Encoded!.Value.ToArray(), PurgeNumber = merge.Purges.NumberOf(row.Id.Token) }
+            : Stored;
 
     /// <summary>The overwrite of <see cref="Store"/> without reading the row. Any unusual case is left to that method.</summary>
     private bool TryOverwriteUnread(CommitRound round, in PendingWrite write, RoundRow row, RowDigest stored)
@@ -369,9 +378,8 @@ internal sealed class RoundWriter(
         if (ParkIfDataLost(write, row, incoming.Vector) || !TryMerge(round, write, row, store, incoming)) return;
 
         // Such a write keeps the siblings that it has not seen, so only marks matter to its coordinator.
-        round.ReplyAfterCommit(write, store.AsksForUnseen && RetryMarks.AnyMissing(incoming, row.Record!)
-            ? new ReplicaStored { Unseen = row.Encoded!.Value, PurgeNumber = merge.Purges.NumberOf(row.Id.Token) }
-            : Stored);
+        var hasUnseen = store.AsksForUnseen && RetryMarks.AnyMissing(incoming, row.Record!);
+        round.ReplyAfterCommit(write, Acknowledgment(row, store, incoming, hasUnseen));
     }
 
     /// <summary>Merges a record into the row; false if the result was rejected.</summary>
@@ -514,6 +522,7 @@ internal sealed class RoundWriter(
         {
             // An expiry is no commit, and after this no listing can find it, so a feed logs it now.
             row.IsPublished |= Changes?.IsInFeed(row.Id.Key) == true && HasExpiry(row);
+            if (register is null) _replaced.AddPurged(row.Record!);
             round.Remove(row);
         }
 

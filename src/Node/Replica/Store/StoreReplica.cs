@@ -15,6 +15,7 @@ namespace AkkaKv.Node;
 /// parked and does not block the others (<see cref="PendingWrites"/>).</para>
 /// <code>
 /// ReplicaRead                          -> ReplicaRecord, immediately from memory or after a disk read
+/// ConditionUnlock                      -> ReplicaStored, immediately
 /// AssignDotRequest                     -> DotAssigned when applied, then ReplicaStored when durable
 /// ReplicaStore                         -> ReplicaStored when durable
 /// RegisterRequest                      -> RegisterVote; a grant waits until it is durable
@@ -63,6 +64,7 @@ internal sealed class StoreReplica
     private readonly VectorReads _vectors;
     private readonly RowCache _cache;
     private readonly RingFence _fence = new();
+    private readonly ConditionLocks _locks = new();
     private readonly RangeWriteTracker _watch = new();
     private readonly Queue<(object Caller, ReplicaWork Work)> _exclusives = new();
 
@@ -305,6 +307,7 @@ internal sealed class StoreReplica
     private void End(CommitRound round, ReplicaRefusal? refusal)
     {
         foreach (var row in round.DeferredRows) _pending.Retry(row, skipsFirst: false);
+        foreach (var (token, keyLock) in round.Locks) _locks.Unlock(token, keyLock);
         round.End(_port, refusal);
     }
 
@@ -350,10 +353,16 @@ internal sealed class StoreReplica
                 break;
             case ReplicaRead read:
                 var row = RowId.Of(read.Key);
-                if (read.PurgeNumber > 0 && _merge.Purges.ShouldAdopt(row.Token, read.PurgeNumber) && _waitingReads < WaitingReadLimit)
+                if (read.Lock != default && _locks.TryLock(row.Token, read.Lock, now, work.Deadline) is { } locked)
+                    _port.Respond(caller, new WorkResponse(work.Number, locked));
+                else if (read.PurgeNumber > 0 && _merge.Purges.ShouldAdopt(row.Token, read.PurgeNumber) && _waitingReads < WaitingReadLimit)
                     ReadAfterAdopting(caller, work, row.Token, read.PurgeNumber);
                 else
                     _reads.Add(caller, work.Number, read, row);
+                break;
+            case ConditionUnlock unlock:
+                _locks.Unlock(Token.Of(unlock.Key.Span), unlock.Lock);
+                _port.Respond(caller, new WorkResponse(work.Number, Stored));
                 break;
             case RegisterVectorQuery query:
                 if (_vectors.TryReadFromMemory(query) is { } vector) RespondToVector(caller, work, _lossVersion, vector);

@@ -16,9 +16,6 @@ namespace AkkaKv.Node;
 /// <param name="time">The clock, for stamps.</param>
 internal sealed class RegisterWriters(TimeProvider time)
 {
-    /// <summary>The stamp for January 1, 2020. Counter-based IDs stay below it.</summary>
-    private static readonly ulong First = HybridTimestamp.Of(1_577_836_800_000).Value;
-
     /// <summary>
     /// How far a client's clock may be ahead. A key that has evicted a stamp accepts only later ones, so stamps must not run away.
     /// </summary>
@@ -33,7 +30,7 @@ internal sealed class RegisterWriters(TimeProvider time)
     private ulong Now => HybridTimestamp.Of(time.GetUtcNow().ToUnixTimeMilliseconds()).Value;
 
     /// <summary>True if the number in a client's write ID is a timestamp.</summary>
-    public static bool HasTimestamp(WriteId? id) => id?.Number >= First;
+    public static bool HasTimestamp(WriteId? id) => id?.Number >= WriteId.FirstStamp;
 
     /// <summary>
     /// The highest stamp that a version, or an ordinary write that it replaced, can have had, unless that write's client had a clock
@@ -41,7 +38,7 @@ internal sealed class RegisterWriters(TimeProvider time)
     /// </summary>
     public static ulong LatestStampBefore(Sibling version)
     {
-        if (version.Timestamp.Value < First) return 0;
+        if (version.Timestamp.Value < WriteId.FirstStamp) return 0;
         var written = HybridTimestamp.Of(version.Timestamp.UnixMilliseconds, ushort.MaxValue).Value;
         // Ordinary keys accept any number as a write ID.
         return version.WriteId.Number <= written + MaximumLead ? Math.Max(written, version.WriteId.Number) : written;

@@ -342,9 +342,11 @@ internal sealed class Coordinator : IRegisterPort
     }
 
     /// <summary>Ticks twice per hedging delay, so that a slow response is noticed at most half a delay late.</summary>
-    private void ScheduleCheck(Operation operation, long now) => operation.CheckAt = operation.HasResponded
-        ? operation.Deadline
-        : Math.Min(operation.Deadline, now + Math.Max(1, Environment.HedgeAfterMilliseconds / (operation is ReadOperation ? 20 : 2)));
+    private void ScheduleCheck(Operation operation, long now)
+    {
+        var tickAt = now + Math.Max(1, Environment.HedgeAfterMilliseconds / (operation is ReadOperation ? 20 : 2));
+        operation.CheckAt = operation.HasResponded ? operation.Deadline : Math.Min(operation.Deadline, Math.Min(tickAt, operation.WakeAt));
+    }
 
     private ulong NewNumber() => _lastNumber += 2;
 

@@ -23,6 +23,9 @@ internal abstract class Operation
     /// <summary>When the operation gets its next tick or its deadline. Set by the coordinator.</summary>
     public long CheckAt { get; set; }
 
+    /// <summary>When the operation needs a tick, if that is sooner than usual; otherwise the maximum.</summary>
+    public virtual long WakeAt => long.MaxValue;
+
     /// <summary>The operation's place in <see cref="ActiveOperations"/>, which maintains it.</summary>
     public int Slot { get; set; } = NoSlot;
 

@@ -9,7 +9,9 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal sealed class FrameDelay
 {
-    private const long JitterMilliseconds = 20;
+    /// <summary>The longest delay that goes unnoticed.</summary>
+    public const long JitterMilliseconds = 20;
+
     private const long PersistentMilliseconds = 2_000;
 
     /// <summary>

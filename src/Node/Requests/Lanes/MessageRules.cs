@@ -50,7 +50,8 @@ internal static class MessageRules
             or MessageKind.ReplicaRefusal or MessageKind.HintSettled or MessageKind.HintReport or MessageKind.RegisterPrepare
             or MessageKind.RegisterQuery or MessageKind.RegisterAccept or MessageKind.RegisterVote or MessageKind.PartitionPrepare
             or MessageKind.RegisterVectorQuery or MessageKind.RegisterVector or MessageKind.SignOfLife or MessageKind.BacklogQuery
-            or MessageKind.BacklogReport or MessageKind.RelayedWrite or MessageKind.DelegatedHint => MessageRule.NodesOnly,
+            or MessageKind.BacklogReport or MessageKind.RelayedWrite or MessageKind.DelegatedHint
+            or MessageKind.ConditionUnlock => MessageRule.NodesOnly,
 
         // The change feed
         MessageKind.ChangeSubscribe or MessageKind.ChangeSubscribed or MessageKind.ChangePoll or MessageKind.ChangeBatch

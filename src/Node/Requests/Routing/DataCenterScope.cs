@@ -40,15 +40,12 @@ internal static class DataCenterScope
     private static bool UsesLocalQuorum(IProtocolMessage request, Ring ring) => request switch
     {
         ClientRequest client when ring.Conflicts.IsStrong(client.Key.Span) => false,
-        Get get => IsLocal(get.R),
+        Get get => !get.R.SpansDataCenters,
 
         // A condition is checked against a default read, whatever the write's level.
-        WriteRequest write => IsLocal(write.W) || write.Condition.Kind != WriteConditionKind.None,
+        WriteRequest write => !write.W.SpansDataCenters || write.Condition.Kind != WriteConditionKind.None,
         _ => request is Scan,
     };
-
-    private static bool IsLocal(Consistency level) =>
-        level != Consistency.Quorum && level != Consistency.EachQuorum && level != Consistency.All;
 
     private static bool HasLocalOwners(Ring ring, Token token, ReplicaId router)
     {

@@ -60,6 +60,9 @@ internal sealed class RequestEntry(RequestRouterEnvironment environment)
 
         // The router resends an overdue write itself, and its copy must not keep this age.
         (write.ReceivedAt, write.DelayMilliseconds) = (long.MaxValue, 0);
+        if (write.AgeMilliseconds <= 0) return null;
+        write.AgeMilliseconds = WriteRetries.ToAge(write.AgeMilliseconds + age);
+        write.IsAgeMeasured = true;
         return null;
     }
 
@@ -86,6 +89,8 @@ internal sealed class RequestEntry(RequestRouterEnvironment environment)
 
     private NotEnoughReplicas Explain(NotEnoughReplicas failure, IProtocolMessage request, Ring ring)
     {
+        if (request is WriteRequest { Condition.IsExact: true } write && IsOrdinaryWrite(write, ring))
+            return ConditionQuorums.Explain(failure, ring, write.W);
         var explained = environment.Down().Explain(failure, ring, request);
         return explained.Cause.Length == 0 && environment.WhyReadOnly() is { } outage ? explained with { Cause = outage } : explained;
     }

@@ -29,8 +29,8 @@ internal interface IRequestRouterPort<TClient>
 /// unreachable, silent or cannot serve it.
 /// </summary>
 /// <remarks>
-/// <para>Every write gets an ID here at the latest, so that attempts at several owners can be deduplicated. On an ordinary key, a retry
-/// without a context or condition can still overwrite a later write. An owner that became unreachable may have applied it, so a failure at
+/// <para>Every write gets an ID here at the latest, so that attempts at several owners can be deduplicated, and a retry carries its
+/// age, so that it spares later writes (<see cref="FirstAttempt"/>). An owner that became unreachable may have applied it, so a failure at
 /// the next owner proves nothing: the client gets success or <see cref="RequestTimeout"/>. The exception is a failure on a strong key that
 /// proves that no attempt took effect, such as a failed condition recorded under the write ID.</para>
 /// <para>When an owner goes silent (<see cref="PeerProbes"/>), its requests are hedged to the next owner, and new ones avoid it. A retry
@@ -145,6 +145,7 @@ internal sealed class RequestRouter<TClient>
             Token = Routing.TokenOf(request)!.Value,
             ReceivedAt = now,
             Deadline = now + (long)(remaining ?? _environment.Timeout).TotalMilliseconds,
+            AgeWhenReceived = request is WriteRequest write ? WriteRetries.AgeOf(write, _environment.Time) : 0,
             NeedsProbe = request is WriteRequest { WriteId.IsRetry: true },
         };
         Route(routed);
@@ -297,7 +298,7 @@ internal sealed class RequestRouter<TClient>
                 break;
             case RequestFailure { Outcome: not AttemptOutcome.Final } failure when routed.IsUncertain:
                 var timeout = (RequestTimeout)WriteRetries.Report(failure, isUncertain: true);
-                Finish(routed, UnknownOutcome(routed) with { Cause = timeout.Cause });
+                Finish(routed, UnknownOutcome(routed) with { Cause = timeout.Cause, CauseCode = timeout.CauseCode });
                 break;
             case ClientReply reply when SloppyReads.IsSloppy(reply) && MayFindOwnerQuorum(routed):
                 var wait = Math.Min(_environment.FailoverAfterMilliseconds, (routed.Deadline - Now) / 2);
@@ -373,6 +374,7 @@ internal sealed class RequestRouter<TClient>
         }
 
         routed.SentAt = isRepeated ? Now : routed.ReceivedAt;
+        routed.UpdateAge(routed.SentAt);
         routed.Bypassed = _stalled.OwnerToBypass(routed, _ring);
         while (_selector.Select(routed, _ring) is { } target)
         {
@@ -530,6 +532,7 @@ internal sealed class RequestRouter<TClient>
     {
         var (level, byDefault) = routed.Request switch
         {
+            WriteRequest { Condition.IsExact: true } write => (ConditionQuorums.MajorityFor(write.W), _ring!.Document.WriteQuorum),
             WriteRequest write => (write.W, _ring!.Document.WriteQuorum),
             Get get => (get.R, _ring!.Document.ReadQuorum),
             IOrderedListing list => (list.R, _ring!.Document.ReadQuorum),

@@ -5,6 +5,9 @@ namespace AkkaKv.Node;
 /// <summary>A request in flight at a <see cref="RequestRouter{TClient}"/>. Only the router modifies it.</summary>
 internal sealed class RoutedRequest<TClient> : IHedgeableRequest<RoutedAttempt>
 {
+    /// <summary>When the first attempt that may have taken effect was sent. Valid while <see cref="IsUncertain"/>.</summary>
+    private long _firstSentAt;
+
     /// <summary>The number of the latest attempt.</summary>
     public ulong Number { get; set; }
 
@@ -32,6 +35,9 @@ internal sealed class RoutedRequest<TClient> : IHedgeableRequest<RoutedAttempt>
 
     /// <summary>Monotonic milliseconds.</summary>
     public required long Deadline { get; init; }
+
+    /// <summary>The <see cref="WriteRequest.AgeMilliseconds"/> of a write that arrived as a retry; otherwise 0.</summary>
+    public int AgeWhenReceived { get; init; }
 
     /// <summary>The node of the latest attempt.</summary>
     public ReplicaId Target { get; set; }
@@ -94,8 +100,17 @@ internal sealed class RoutedRequest<TClient> : IHedgeableRequest<RoutedAttempt>
 
     public void MarkAsRetry()
     {
+        if (!IsUncertain) _firstSentAt = SentAt;
         var write = (WriteRequest)Request;
         Request = write with { WriteId = write.WriteId!.Value.AsRetry() };
+    }
+
+    /// <summary>Gives the retry of an ordinary write the time since its first attempt.</summary>
+    public void UpdateAge(long now)
+    {
+        if (!(IsUncertain || AgeWhenReceived > 0) || IsForStrongKey != false) return;
+        var firstSentAt = AgeWhenReceived > 0 ? ReceivedAt - AgeWhenReceived : _firstSentAt;
+        Request = (WriteRequest)Request with { AgeMilliseconds = WriteRetries.ToAge(now - firstSentAt), ReceivedAt = now };
     }
 
     public RoutedAttempt SaveAttempt() => new(Number, Request, Target, RingEpoch);

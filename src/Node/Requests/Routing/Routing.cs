@@ -8,8 +8,8 @@ internal static class Routing
     /// <summary>Returns the coordinator for a request, or null if no node is eligible.</summary>
     /// <remarks>
     /// <para>A strong key uses its first eligible owner from every data center, because competing proposers preempt each other. A write
-    /// without a context, or with that of a missing key, uses the first eligible owner in the local data center, so that one replica orders
-    /// all such writes. Any other request uses this node if it is an owner.</para>
+    /// with a condition, without a context, or with that of a missing key, uses the first eligible owner in the local data center, so that
+    /// one replica orders all such writes. Any other request uses this node if it is an owner.</para>
     /// <para>After that, the order is: owners in the local data center, owners elsewhere, fallback nodes.</para>
     /// </remarks>
     /// <param name="ring">The ring.</param>
@@ -31,7 +31,7 @@ internal static class Routing
         var partition = ring.PartitionOf(token);
         var owners = ring.OwnersOf(partition);
         var isStrong = request is ClientRequest client && ring.Conflicts.IsStrong(client.Key.Span);
-        var isOrdered = isStrong || (request is WriteRequest write && ContextSeal.CoversNothing(write.Context));
+        var isOrdered = isStrong || (request is WriteRequest write && IsOrdered(write));
         if (!isOrdered && ring.OwnerIdsOf(partition).Contains(self) && isEligible(self)) return self;
         var localDataCenter = ring.DataCenterOf(self);
         ReplicaId? behind = null, elsewhere = null;
@@ -45,7 +45,7 @@ internal static class Routing
         }
 
         if (behind is not null) return behind;
-        if (elsewhere is not null || isOwnersOnly || request is Scan) return elsewhere;
+        if (elsewhere is not null || isOwnersOnly || request is Scan or WriteRequest { Condition.IsExact: true }) return elsewhere;
         foreach (var member in ring.FallbacksOf(partition, localDataCenter))
         {
             if (isEligible(member.ReplicaId)) return member.ReplicaId;
@@ -73,4 +73,7 @@ internal static class Routing
         Scan scan => ScanOperation.TokenOf(scan.Cursor),
         _ => null,
     };
+
+    private static bool IsOrdered(WriteRequest write) =>
+        write.Condition.Kind != WriteConditionKind.None || ContextSeal.CoversNothing(write.Context);
 }

@@ -18,6 +18,9 @@ internal sealed class QuorumRead
     private QuorumRequirement _requirement = null!;
     private ReplicaId? _selfIfFirst;
 
+    /// <summary>Null unless the read is for a condition.</summary>
+    private LockedOwners? _locks;
+
     /// <summary>The first replicas to read, including the local one, until its hash is known.</summary>
     private List<ReplicaId>? _waitingForHash;
     private LazyRecord _localRecord;
@@ -75,12 +78,28 @@ internal sealed class QuorumRead
     public void Begin(
         Ring ring, RowId row, Consistency level, VersionVector floor, bool isStrict, int? defaultQuorum = null, bool mayDegrade = false)
     {
+        var localDataCenter = ring.DataCenterOf(_coordinator.Environment.Self);
+        _requirement = ring.RequirementOf(ring.PartitionOf(row.Token), level, defaultQuorum ?? ring.Document.ReadQuorum, localDataCenter);
+        _locks = null;
+        Begin(ring, row, floor, isStrict, mayDegrade);
+    }
+
+    /// <summary>Starts the read for the condition of a write at the given level. It locks the key at each owner that it reads.</summary>
+    public void BeginLocking(Ring ring, RowId row, Consistency level, LockedOwners locks)
+    {
+        _requirement = ConditionQuorums.OfRead(ring, ring.PartitionOf(row.Token), level, ring.DataCenterOf(_coordinator.Environment.Self));
+        _locks = locks;
+        locks.OnReadBegun();
+        Begin(ring, row, VersionVector.Empty, isStrict: true, mayDegrade: false);
+    }
+
+    private void Begin(Ring ring, RowId row, VersionVector floor, bool isStrict, bool mayDegrade)
+    {
         var self = _coordinator.Environment.Self;
-        var (partition, localDataCenter) = (ring.PartitionOf(row.Token), ring.DataCenterOf(self));
+        var partition = ring.PartitionOf(row.Token);
         Span<ReplicaId> owners = stackalloc ReplicaId[ring.OwnersOf(partition).Length];
         ring.OwnerIdsOf(partition).CopyTo(owners);
         _coordinator.Ranking.Order(ring, owners);
-        _requirement = ring.RequirementOf(partition, level, defaultQuorum ?? ring.Document.ReadQuorum, localDataCenter);
         _tally.Reset(owners, _requirement, floor, ring.Conflicts.Of(row.Key.Span), isStrict, mayDegrade);
         (_ring, _row, _selfIfFirst) = (ring, row, owners[0] == self ? self : null);
         (_waitingForHash, _localRecord, _localHash) = (null, default, 0);
@@ -95,8 +114,10 @@ internal sealed class QuorumRead
         {
             // The local replica usually responds within microseconds, so the remote requests wait for its hash.
             _waitingForHash = Next();
-            if (_coordinator.TryReadCached(_operation, row, out var cached)) OnRecord(self, cached.Hash, cached.Record, cached.PurgeNumber);
-            else Send(self);
+            if (_locks is null && _coordinator.TryReadCached(_operation, row, out var cached))
+                OnRecord(self, cached.Hash, cached.Record, cached.PurgeNumber);
+            else
+                Send(self);
         }
     }
 
@@ -233,7 +254,9 @@ internal sealed class QuorumRead
         {
             PurgeNumber = purgeNumber,
             Holder = LeavesStrayCopy && replica != self ? self : default,
+            Lock = _locks?.Lock ?? default,
         };
+        _locks?.Add(replica);
         _coordinator.Send(_operation, replica, read);
     }
 }

@@ -10,6 +10,8 @@ namespace AkkaKv.Node;
 /// predates the attempt. The coordinator returns such an attempt instead, and a sender that is still waiting resends it.</para>
 /// <para>A write that <see cref="WriteHedgePolicy"/> covers is hedged sooner. Later writes with a majority find the hedge's mark, so the
 /// shorter limit for it applies only while its coordinator also runs writes without one.</para>
+/// <para>A sender can also give up sooner, when it loses a connection. Its retry therefore waits until the abandoned attempt is overdue
+/// (<see cref="MinimumRetryAge"/>), so that no write which follows the retry can meet an attempt that still passes for new.</para>
 /// <para>A wrong verdict therefore costs only a round trip.</para>
 /// </remarks>
 /// <param name="FirstAttemptMilliseconds">The age at which a first attempt is overdue, and the longest delay in transit for any.</param>
@@ -29,6 +31,11 @@ internal sealed record OverdueWrites(long FirstAttemptMilliseconds, long RetryMi
     public static OverdueWrites For(TimeSpan failoverAfter, TimeSpan silenceLimit) => new(
         Math.Min(Default.FirstAttemptMilliseconds, (long)failoverAfter.TotalMilliseconds / 2),
         Math.Min(Default.RetryMilliseconds, (long)silenceLimit.TotalMilliseconds / 2));
+
+    /// <summary>The milliseconds after the first attempt before which a retry must not take effect.</summary>
+    /// <param name="hasMajority">True if every later write with a majority will find the retry's mark.</param>
+    public long MinimumRetryAge(bool hasMajority) =>
+        FrameDelay.JitterMilliseconds + (hasMajority ? Math.Min(EarlyMilliseconds, FirstAttemptMilliseconds) : FirstAttemptMilliseconds);
 
     /// <summary>If an attempt is overdue, returns when it was sent, in Unix milliseconds.</summary>
     /// <param name="write">The attempt.</param>

@@ -16,6 +16,7 @@ namespace AkkaKv.Node;
 /// <para>A coordinator that is not an owner acts as the fallback for the first owner that needs one. It stores its copy with hints for all
 /// owners.</para>
 /// <para>A write that relies on a fallback node may need one more slot than W (<see cref="ThirdCopies"/>).</para>
+/// <para>For a conditional write, only owners count, and only those that <see cref="ConditionTally"/> accepts.</para>
 /// <para>A write does not give up on an owner that has just joined (<see cref="StartingOwners"/>).</para>
 /// <para>The bit masks have one bit per slot, in the order of <see cref="_owners"/>.</para>
 /// </remarks>
@@ -41,6 +42,9 @@ internal sealed class Replication
 
     /// <summary>True if replicas must report versions that the write does not supersede (<see cref="UnseenVersions"/>).</summary>
     private bool _collectsUnseen;
+
+    /// <summary>The default unless the write has an exact condition.</summary>
+    private ConditionLock _lock;
 
     /// <summary>The write's ID if it keeps concurrent versions, whose values the owners probably hold; otherwise null.</summary>
     private WriteId? _siblingWrite;
@@ -172,10 +176,11 @@ internal sealed class Replication
     private static ulong Bit(int slot) => 1UL << slot;
 
     /// <summary>Plans a replication from the start, and forgets all responses to the previous one.</summary>
-    public void Reset(Ring ring, in WriteIntent write, bool collectsUnseen)
+    public void Reset(Ring ring, in WriteIntent write, bool collectsUnseen, ConditionLock keyLock)
     {
         Clear();
         (_ring, _partition, _key, _collectsUnseen) = (ring, ring.PartitionOf(write.Token), write.Key, collectsUnseen);
+        _lock = keyLock;
         _owners = ring.WriteOwnerIdsOf(_partition);
         _siblingWrite = write.SupersedesAcknowledgedWrites ? null : write.Id;
 
@@ -187,11 +192,12 @@ internal sealed class Replication
         var ofLevel = ring.RequirementOf(_partition, level, ring.Document.WriteQuorum, dataCenter, isWrite: true);
         _requirement = TiebreakerQuorums.WithSecondCopy(ofLevel, ring, _partition, dataCenter);
         _needsSecondCopy = !ReferenceEquals(_requirement, ofLevel);
+        if (write.HasExactCondition) _requirement = ConditionQuorums.OfWrite(_requirement, ring, _partition, dataCenter);
 
         // A backup announces itself to every data center, and must not depend on a tiebreaker.
         if (level == Consistency.EachQuorum && _key.Span.SequenceEqual(RunningBackups.Key))
             _requirement = TiebreakerQuorums.WithoutUnreachable(_requirement, ring, _coordinator.Environment.IsReachable);
-        _isStrict = write.Request.IsStrict || isBecomingStrong;
+        _isStrict = write.Request.IsStrict || isBecomingStrong || write.HasExactCondition;
         _staysLocal = DataCenterScope.StaysLocal(write.Request, ring, write.Token, Self);
         _tally.Reset(_owners, _requirement);
         for (var slot = 0; slot < _owners.Length; slot++)
@@ -285,6 +291,7 @@ internal sealed class Replication
             PurgeNumber = assigned.PurgeNumber,
             AsksForUnseen = _collectsUnseen,
             ReplacedExpiry = assigned.ReplacedExpiry,
+            Lock = _lock,
         };
         var toOwners = isResend ? _storeRequest : WithoutOtherValues(_storeRequest, assigned);
         for (var slot = 0; slot < _owners.Length; slot++)
@@ -316,8 +323,11 @@ internal sealed class Replication
         var target = _fallbacks?.FindLast(fallback => fallback.Node == to) is { } fallback && !_owners.Contains(to)
             ? _owners[fallback.Slot]
             : default;
-        Send(to, store with { HintFor = target, AsksForUnseen = _collectsUnseen });
+        Send(to, store with { HintFor = target, AsksForUnseen = _collectsUnseen, Lock = _lock });
     }
+
+    /// <summary>Call before an owner's acknowledgment that must not count toward the quorum. The owner still needs no hint.</summary>
+    public void Discount(ReplicaId owner) => _tally.Failed(owner);
 
     public void OnResponse(ulong number, ReplicaId from, ReplicaReply reply)
     {
@@ -425,9 +435,7 @@ internal sealed class Replication
     {
         if (_needsSecondCopy && IsInTiebreaker(fallback) && !IsInTiebreaker(owner)) return false;
         if (_staysLocal && IsRemoteFor(fallback, owner)) return false;
-        var level = _requirement.Level;
-        var spansDataCenters = level == Consistency.EachQuorum || level == Consistency.Quorum || level == Consistency.All;
-        return !spansDataCenters || DataCenterOf(fallback) == DataCenterOf(owner);
+        return !_requirement.Level.SpansDataCenters || DataCenterOf(fallback) == DataCenterOf(owner);
     }
 
     private void OnOwnerAcknowledged(int slot)

@@ -65,8 +65,8 @@ internal sealed class UnseenVersions
     /// <summary>A purge has invalidated the versions that were taken, so the replicas must report them again.</summary>
     public void CollectAgain() => _attemptsLeft = Math.Max(_attemptsLeft, 1);
 
-    /// <summary>A corrupt record is ignored: the write becomes a sibling of its versions.</summary>
-    private static Record? TryDecode(ReadOnlyMemory<byte> encoded)
+    /// <summary>Null for a corrupt record. The write then becomes a sibling of its versions.</summary>
+    public static Record? TryDecode(ReadOnlyMemory<byte> encoded)
     {
         try
         {

@@ -32,6 +32,9 @@ internal readonly struct WriteIntent
 
     public bool IsConditional => Request.Condition.Kind != WriteConditionKind.None;
 
+    /// <inheritdoc cref="WriteCondition.IsExact"/>
+    public bool HasExactCondition => Request.Condition.IsExact;
+
     /// <summary>True if the write becomes a sibling of the existing versions, unless all of them are deleted or expired.</summary>
     public bool KeepsSiblings => Policy == ConflictPolicy.KeepConcurrent && Request is Put && !HasContext && !IsConditional;
 
@@ -78,6 +81,7 @@ internal readonly struct WriteIntent
             // Under last-write-wins the new timestamp exceeds all local ones, so even a conditional write supersedes them.
             SupersedesLocalVersions = SupersedesAcknowledgedWrites || Policy == ConflictPolicy.LastWriteWins,
             KeepsSiblings = KeepsSiblings,
+            Policy = Policy,
             Now = clocks.PhysicalMilliseconds,
             CanCheckExpiry = clocks.CanCheckExpiry,
             IsConditional = IsConditional,

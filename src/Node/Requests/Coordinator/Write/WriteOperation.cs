@@ -14,6 +14,7 @@ namespace AkkaKv.Node;
 ///                   +-----------+     +----------+
 ///                stale read           unseen versions
 ///
+/// Validating or Reading -> Waiting -> Reading               a retry is early, or another conditional write has locked the key
 /// AssigningDot -> AwaitingRing -> AssigningDot              the local replica has a newer ring
 /// AssigningDot -> AwaitingLateDot -> AwaitingStragglers     the deadline passes before the dot arrives
 /// </code>
@@ -32,6 +33,7 @@ internal sealed class WriteOperation : Operation
     private const int MaxHintAttempts = 8;
 
     private readonly Replication _replication;
+    private readonly LockedOwners _locks;
     private WriteIntent _write;
 
     /// <summary>Whether this node owned the key when the write arrived.</summary>
@@ -50,6 +52,11 @@ internal sealed class WriteOperation : Operation
 
     /// <summary>When the write proceeds without the rest of a read that it only benefits from; otherwise the maximum.</summary>
     private long _readEndsAt;
+    private long _waitEndsAt;
+
+    /// <summary>For a retry that knows its age, when its first attempt was sent, in monotonic milliseconds; otherwise null.</summary>
+    private long? _firstSentAt;
+    private ConditionTally _condition;
 
     /// <summary>What the coordinator learned apart from <see cref="_read"/>: earlier reads, and unseen versions.</summary>
     private ObservedRecord _observedEarlier = ObservedRecord.None;
@@ -70,11 +77,18 @@ internal sealed class WriteOperation : Operation
     private int _hintAttempts;
 
     public WriteOperation(Coordinator coordinator)
-        : base(coordinator) => _replication = new Replication(coordinator, this);
+        : base(coordinator)
+    {
+        _replication = new Replication(coordinator, this);
+        _locks = new LockedOwners(coordinator, this);
+    }
 
     private enum State
     {
         Validating,
+
+        /// <summary>Pausing before a read.</summary>
+        Waiting,
 
         /// <summary>Reading R replicas, to check a condition or to learn which versions the write must supersede.</summary>
         Reading,
@@ -98,6 +112,8 @@ internal sealed class WriteOperation : Operation
         StoringHints,
     }
 
+    public override long WakeAt => _state == State.Waiting ? _waitEndsAt : long.MaxValue;
+
     protected override TokenRange Tokens => new(_write.Token, _write.Token);
 
     private CoordinatorEnvironment Environment => Coordinator.Environment;
@@ -118,6 +134,8 @@ internal sealed class WriteOperation : Operation
     {
         Reset(ticket, ring, deadline);
         _write = new WriteIntent(request, ring);
+        _firstSentAt = request.AgeMilliseconds > 0 ? FirstAttempt.SentAtOf(request, Coordinator.Now) : null;
+        if (_write.HasExactCondition) _locks.Begin(_write.Key);
         PlanReplication();
         _wasOwner = IsOwner;
         return this;
@@ -128,6 +146,8 @@ internal sealed class WriteOperation : Operation
     {
         base.Clear();
         _replication.Clear();
+        _locks.Clear();
+        _condition = default;
         (_write, _state, _supersedes, _read, _observedEarlier) = (default, State.Validating, null, null, ObservedRecord.None);
         (_dotRingEpoch, _assigned, _siblingWarning, _sentAt, _isDurableLocally) = (0, null, "", 0, false);
         (_unseen, _purgeResends, _hintAttempts, _context, _observedInTerm) = (null, null, 0, null, null);
@@ -148,7 +168,8 @@ internal sealed class WriteOperation : Operation
 
     public override void OnTick()
     {
-        if (_state == State.Reading && Coordinator.Now >= _readEndsAt) EndRead();
+        if (_state == State.Waiting && Coordinator.Now >= _waitEndsAt) Read();
+        else if (_state == State.Reading && Coordinator.Now >= _readEndsAt) EndRead();
         else if (_state == State.Reading) _read!.HedgeIfSlow();
         else if (_state == State.Replicating) PursueQuorum();
     }
@@ -158,7 +179,7 @@ internal sealed class WriteOperation : Operation
         switch (_state)
         {
             case State.AssigningDot when _assigned is null && !Coordinator.IsBackgroundFull: AwaitLateDot(); break;
-            case State.Reading or State.AssigningDot or State.AwaitingRing: Fail(TimedOut()); break;
+            case State.Waiting or State.Reading or State.AssigningDot or State.AwaitingRing: Fail(TimedOut()); break;
             case State.AwaitingLateDot: Coordinator.EndBackground(this); break;
             case State.Replicating: Respond(TimedOut()); break;
             case State.AwaitingStragglers or State.StoringHints: StoreHints(); break;
@@ -196,7 +217,9 @@ internal sealed class WriteOperation : Operation
     {
         Invariant.Assert(_state == State.Validating);
         var failure = CoordinatorChecks.ValidateWrite(Environment, Ring, _write) ?? DecodeContext() ?? _replication.CheckAvailability();
-        if (failure is not null) RespondAndEnd(failure);
+        if (failure is not null) Fail(failure);
+        else if (_write.HasExactCondition && !IsOwner) Fail(new StaleRing(RingEpoch));
+        else if (RetryDelay() is > 0 and var delay) Wait(delay);
         else if (NeedsRead() || ReadBeforeWrite.IsUseful(_write, OwnDot)) Read();
         else AssignDot();
     }
@@ -214,6 +237,22 @@ internal sealed class WriteOperation : Operation
     }
 
     private bool NeedsRead() => ReadBeforeWrite.IsRequired(Environment, Ring, _write, hasContext: _supersedes is not null);
+
+    /// <summary>How long a retry must wait for its abandoned first attempt to become overdue, within half of its time.</summary>
+    private long RetryDelay()
+    {
+        if (_firstSentAt is not { } sentAt) return 0;
+        var now = Coordinator.Now;
+        var minimumAge = Environment.Overdue.MinimumRetryAge(hasMajority: !_replication.MayLackMajority && !SpansDataCenters);
+        return Math.Min(sentAt + minimumAge - now, (Deadline - now) / 2);
+    }
+
+    private void Wait(long milliseconds)
+    {
+        _state = State.Waiting;
+        _waitEndsAt = Coordinator.Now + milliseconds;
+        CheckAt = Math.Min(CheckAt, _waitEndsAt);
+    }
 
     // 2. Reading
 
@@ -242,7 +281,9 @@ internal sealed class WriteOperation : Operation
 
         _read ??= new QuorumRead(Coordinator, this);
         if (!IsOwner) ReadAsFallback(_read);
-        _read.Begin(Ring, new RowId(_write.Token, _write.Key), level, mustFind, isStrict: false, byDefault);
+        var row = new RowId(_write.Token, _write.Key);
+        if (_write.HasExactCondition) _read.BeginLocking(Ring, row, _write.Request.W, _locks);
+        else _read.Begin(Ring, row, level, mustFind, isStrict: false, byDefault);
         TryCompleteRead();
     }
 
@@ -257,6 +298,13 @@ internal sealed class WriteOperation : Operation
 
     private void OnReadResponse(ReplicaId from, ReplicaReply reply)
     {
+        if (reply is ReplicaRefusal { Reason: RefusalReason.LockedByYounger or RefusalReason.LockedByOlder } refusal)
+        {
+            AbandonRead();
+            Wait(_locks.OnRefused(refusal.Reason));
+            return;
+        }
+
         _read!.OnResponse(from, reply);
         TryCompleteRead();
     }
@@ -273,7 +321,11 @@ internal sealed class WriteOperation : Operation
         }
         else if (_write.IsConditional && (hasQuorum ? CheckCondition(now) : _read.NotEnough()) is { } failure)
         {
-            RespondAndEnd(failure);
+            Fail(failure);
+        }
+        else if (_locks.TryRenew())
+        {
+            RestartRead();
         }
         else if (!_write.IsConditional && _write.Request is Delete && hasQuorum && Observed.Record is null && !_write.Id.IsRetry
             && _assigned is null && NeedsRead() && !SpansDataCenters)
@@ -304,12 +356,17 @@ internal sealed class WriteOperation : Operation
             ?? Preconditions.Check(_write.Request.Condition, current, Coordinator.Ring!, now);
     }
 
-    /// <summary>Reads again, and keeps what was observed so far.</summary>
     private void RestartRead()
+    {
+        AbandonRead();
+        Read();
+    }
+
+    /// <summary>Ignores the remaining responses, and keeps what was observed so far.</summary>
+    private void AbandonRead()
     {
         Coordinator.CancelRequests(this);
         _observedEarlier = Observed is { Record: not null } observed ? observed : ObservedRecord.None;
-        Read();
     }
 
     // 3. Assigning the dot
@@ -342,7 +399,11 @@ internal sealed class WriteOperation : Operation
         if (_write.Request is MergeableUpdate) request.Terms = _write.CreateUpdateTerms(Environment, Ring);
         if (_write.Request is not Put) request.KeepsHistory = GatedFeature.MergeableHistory.IsEnabledIn(Ring.Document);
         if (_replication.MayLackMajority) Coordinator.LastMinorityWriteAt = Coordinator.Now;
-        if (ProtectedSince() is { } since) request.ProtectedSince = since;
+        request.Lock = _locks.Lock;
+        if (_firstSentAt is { } sentAt && _write.Request is Put or Delete)
+            request.FirstAttempt = new FirstAttempt(sentAt, Coordinator.Now - sentAt, Self, Environment.Clocks);
+        else if (ProtectedSince() is { } since)
+            request.ProtectedSince = since;
         if (SpansDataCenters && _write.Policy != ConflictPolicy.LastWriteWins) OrderAcrossDataCenters(request);
         Coordinator.Send(this, Self, _replication.PlanLocalHints() is { Count: > 0 } hints ? request with { HintsFor = hints } : request);
     }
@@ -429,7 +490,7 @@ internal sealed class WriteOperation : Operation
     private void RetryAssignDot()
     {
         // The version that satisfied the condition may have expired in the meantime.
-        if (_write.IsConditional && CheckCondition(Environment.Time.GetUtcNow()) is { } failure) RespondAndEnd(failure);
+        if (_write.IsConditional && CheckCondition(Environment.Time.GetUtcNow()) is { } failure) Fail(failure);
         else AssignDot();
     }
 
@@ -459,12 +520,13 @@ internal sealed class WriteOperation : Operation
     private void PlanReplication()
     {
         _owners = Ring.OwnerIdsOf(Ring.PartitionOf(_write.Token));
-        _replication.Reset(Ring, _write, collectsUnseen: !_write.IsConditional && (_unseen?.HasAttemptsLeft ?? true));
+        _replication.Reset(Ring, _write, collectsUnseen: !_write.IsConditional && (_unseen?.HasAttemptsLeft ?? true), _locks.Lock);
     }
 
     private void Replicate(DotAssigned assigned)
     {
         _assigned = assigned;
+        if (_write.HasExactCondition) _condition = ConditionTally.Of(assigned, CreateDotRequest().Version(default, default));
         _sentAt = Coordinator.Now;
         _siblingWarning = assigned.HasSiblings ? Environment.Siblings.WarningOf(assigned.Record) : "";
         if (_siblingWarning.Length > 0) Environment.Meters.SiblingWarnings.Add(1);
@@ -503,15 +565,26 @@ internal sealed class WriteOperation : Operation
             _purgeResends?.ReadLocalRecord();
         }
 
-        if (!stored.Unseen.IsEmpty) (_unseen ??= new()).AddReported(stored.Unseen, stored.PurgeNumber);
+        if (_write.HasExactCondition)
+        {
+            if (!_condition.Counts(stored.Unseen)) _replication.Discount(from);
+        }
+        else if (!stored.Unseen.IsEmpty)
+        {
+            (_unseen ??= new()).AddReported(stored.Unseen, stored.PurgeNumber);
+        }
     }
 
     private void ResendLocalRecord(ReplicaReply reply)
     {
         // Versions that arrived here after the dot was assigned are unseen too. The other replicas cannot report them, because they
         // receive them in the same record as the write.
-        if (!_write.IsConditional && reply is ReplicaRecord { Hash: not 0 } local)
-            (_unseen ??= new()).AddLocal(local, _assigned!.Record);
+        if (reply is ReplicaRecord { Hash: not 0 } local)
+        {
+            if (_write.HasExactCondition) _condition.OnResent(local.Record);
+            else if (!_write.IsConditional) (_unseen ??= new()).AddLocal(local, _assigned!.Record);
+        }
+
         _purgeResends!.Resend(reply, _replication);
     }
 
@@ -540,11 +613,13 @@ internal sealed class WriteOperation : Operation
         switch (_state)
         {
             case State.Replicating when _replication.HasQuorum: OnQuorum(); break;
-            case State.Replicating when _replication.CannotReachQuorum: Respond(_replication.Shortfall()); break;
+            case State.Replicating when _replication.CannotReachQuorum: Respond(Shortfall()); break;
             case State.AwaitingStragglers when _replication.IsDone: Coordinator.EndBackground(this); break;
             case State.StoringHints when _replication.IsWrittenOrHinted: Coordinator.EndBackground(this); break;
         }
     }
+
+    private RequestTimeout Shortfall() => _condition.HasRival ? RequestTimeout.OfConcurrentWrite() : _replication.Shortfall();
 
     private void OnQuorum()
     {
@@ -626,6 +701,7 @@ internal sealed class WriteOperation : Operation
     {
         if (_assigned is null)
         {
+            _locks.Release();
             RespondAndEnd(failure);
             return;
         }
