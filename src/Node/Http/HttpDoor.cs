@@ -29,17 +29,17 @@ public static class HttpDoor
         var sender = HttpClients.SenderOf(http);
         var node = sender.Node;
         var limit = timeout ?? node.Context.Settings.RequestTimeout;
-        var idempotent = IdempotentWrite.Of(http, request);
+        var send = IdempotentWrite.Wrap(http, request, sender.ToRouter);
         if (!node.Context.Access.IsOff)
         {
             if (node.Context.Access.Policy is null) return Task.FromResult<ClientReply>(WaitingForRing(node));
-            if (request is MultiRequest multi) return sender.SendAllowedAsync(multi, limit);
+            if (request is MultiRequest multi) return sender.SendAllowedAsync(multi, limit, send);
             if (sender.Check(request) is { } denial) return Task.FromResult<ClientReply>(denial);
         }
 
         var isLargePut = request is Put { Value.Length: >= Admission.LargeBytes };
         var upload = isLargePut ? http.Features.Get<RequestBody.Reservation>() : null;
-        return sender.SendAsync(request, limit, idempotent is null ? null : idempotent.SendAsync, upload);
+        return sender.SendAsync(request, limit, send, upload);
     }
 
     /// <summary>Adds the headers that describe the versions of a key.</summary>

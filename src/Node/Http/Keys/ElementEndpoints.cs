@@ -51,12 +51,12 @@ internal static class ElementEndpoints
             Body = new ApiContent("*/*"),
         }),
         new($"PUT {Path}", RouteRule.Keys, WriteAsync, () => new(
-            "writeElements", "Store one part of a Redis collection", [Key, Ttl, Deadline, WriteIdHeader],
+            "writeElements", "Store one part of a Redis collection", [Key, Ttl, Deadline, IdempotencyKeyHeader, WriteIdHeader],
             [new(204, "The part is stored."), Invalid, TooLarge, Unavailable])
         {
             Details = "The body is a part as GET returns it, with the content type application/vnd.akkakv.collection.TYPE.part+json. "
-                + "The key must be strong. Offset 0 replaces it, and later parts add to it. Send the same ttl with every part, and a "
-                + "write ID if you retry. A part of a sorted set with \"preload\":true adds nothing and does not advance offset: it "
+                + "The key must be strong. Offset 0 replaces it, and later parts add to it. Send the same ttl with every part, and an "
+                + "idempotency key if you retry. A part of a sorted set with \"preload\":true adds nothing and does not advance offset: it "
                 + "indexes members that later parts will add.",
             Body = new ApiContent("*/*"),
         }),
@@ -67,7 +67,7 @@ internal static class ElementEndpoints
         var (get, cursor) = new KvRequest(http.Request, Path).ReadElementQuery();
         var (position, offset, version) = ParseCursor(cursor);
         var reply = await RunAsync(
-                http, node, get, (engine, timeout) => new CollectionAccess(engine).ExportAsync(get.Key, position, timeout))
+                http, node, get, (engine, _, timeout) => new CollectionAccess(engine).ExportAsync(get.Key, position, timeout))
             .ConfigureAwait(false);
         if (reply is not ExportedElements exported)
         {
@@ -95,7 +95,7 @@ internal static class ElementEndpoints
             .ConfigureAwait(false);
         if (body.Length % sizeof(ulong) != 0) throw new BadHttpInput("The body must consist of checksums of eight bytes each.");
         var known = CollectionDelta.DecodeChecksums(body).ToHashSet();
-        var reply = await RunAsync(http, node, get, (engine, timeout) => new DeltaReader(engine).ReadAsync(get.Key, known, timeout))
+        var reply = await RunAsync(http, node, get, (engine, _, timeout) => new DeltaReader(engine).ReadAsync(get.Key, known, timeout))
             .ConfigureAwait(false);
         if (reply is ExportedDelta exported) await SendAsync(http, exported.Type, exported.Delta.Encode()).ConfigureAwait(false);
         else await NotFoundAsync(http).ConfigureAwait(false);
@@ -123,9 +123,11 @@ internal static class ElementEndpoints
         try
         {
             var part = CollectionPart.Decode(body.RootElement, CollectionPart.MaximumSortedElements);
-            await RunAsync(http, node, put, (engine, timeout) => new CollectionAccess(engine).ImportAsync(put, type, part, timeout))
-                .ConfigureAwait(false);
+            await RunAsync(http, node, put, ImportAsync, body: () => [(byte)type, .. part.Encode()]).ConfigureAwait(false);
             http.Response.StatusCode = StatusCodes.Status204NoContent;
+
+            Task<ClientReply> ImportAsync(TransactionEngine engine, ClientRequest sent, TimeSpan timeout) =>
+                new CollectionAccess(engine).ImportAsync((Put)sent, type, part, timeout);
         }
         catch (FormatException e)
         {
@@ -135,20 +137,22 @@ internal static class ElementEndpoints
 
     /// <summary>Applies the checks and the rights of an ordinary request for the key.</summary>
     private static async Task<ClientReply> RunAsync(
-        HttpContext http, NodeParts node, ClientRequest request, Func<TransactionEngine, TimeSpan, Task<ClientReply>> run)
+        HttpContext http, NodeParts node, ClientRequest request, Func<TransactionEngine, ClientRequest, TimeSpan, Task<ClientReply>> run,
+        Func<byte[]>? body = null)
     {
         node.RequireActiveRing();
         var settings = node.Context.Settings;
         var sender = HttpClients.SenderOf(http);
+        var send = IdempotentWrite.Wrap(http, request, CallAsync, body);
         var reply = sender.Check(request)
             ?? RequestCheck.Validate(request, settings.ValueBytesLimit)
-            ?? await sender.SendAsync(request, request.Timeout ?? settings.RequestTimeout, CallAsync).ConfigureAwait(false);
+            ?? await sender.SendAsync(request, request.Timeout ?? settings.RequestTimeout, send).ConfigureAwait(false);
         if (reply is RequestFailure failure) throw new BadHttpInput(failure);
         sender.AddBytes(http.Request.ContentLength ?? 0);
         return reply;
 
-        Task<ClientReply> CallAsync(IProtocolMessage _, TimeSpan timeout) =>
-            node.Transactions.CallAsync(engine => run(engine, timeout), http.RequestAborted);
+        Task<ClientReply> CallAsync(IProtocolMessage sent, TimeSpan timeout) =>
+            node.Transactions.CallAsync(engine => run(engine, (ClientRequest)sent, timeout), http.RequestAborted);
     }
 
     private static (ulong Position, long Offset, string? Version) ParseCursor(string? cursor) => cursor is null ? default

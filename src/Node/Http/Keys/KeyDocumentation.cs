@@ -19,8 +19,7 @@ internal static class KeyDocumentation
 
     public static readonly ApiParameter IdempotencyKeyHeader = Header(
         IdempotentWrite.Header,
-        "A unique string, such as a UUID. For 24 hours, repeating the request on any node does not apply it again. For strong keys, "
-        + "counters, sets and maps.");
+        "A unique string, such as a UUID. For 24 hours, repeating the request on any node does not apply it again.");
 
     public static readonly ApiParameter WriteIdHeader = Header(
         KvRequest.WriteIdHeader,

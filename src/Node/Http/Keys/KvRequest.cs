@@ -148,7 +148,6 @@ internal sealed class KvRequest
     {
         if (Condition().Kind != WriteConditionKind.None || HeaderOf(ContextHeader) is not null)
             throw new BadHttpInput("A part of a collection accepts no condition or context header.");
-        if (_http.Headers.ContainsKey(IdempotentWrite.Header)) throw new BadHttpInput(IdempotentWrite.UnsupportedRoute);
         return new Put(RequiredKey(), Array.Empty<byte>())
         {
             Timeout = Timeout,
@@ -237,7 +236,7 @@ internal sealed class KvRequest
 
         if (token != 0 && _target.TextOf("holder") is null)
             throw new BadHttpInput("token requires holder. Pass both values from the /kv:acquire response.");
-        return new Acquire(RequiredKey(), Holder() ?? Guid.NewGuid(), duration)
+        return new Acquire(RequiredKey(), Holder() ?? IdempotentWrite.NewHolder(_http, RequiredKey()), duration)
         {
             FencingToken = token,
             Name = _target.TextOf("name") ?? "",

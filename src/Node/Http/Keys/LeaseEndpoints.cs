@@ -19,6 +19,7 @@ internal static class LeaseEndpoints
                 new("token", "The fencing token of the lease to renew. Requires holder.", ApiType.Integer),
                 new("name", "A display name for the holder."),
                 new("wait", "How many seconds to wait in the queue. Keep it below any proxy's timeout.", ApiType.Number),
+                IdempotencyKeyHeader,
             ],
             ApiResult.Ok<LeaseResponse>("The lease."), Invalid, ApiResult.Error(412, "The lease to renew is lost."),
             ApiResult.Error(423, "Another holder has the lease."), Unavailable)
@@ -30,7 +31,7 @@ internal static class LeaseEndpoints
                 + "text/vnd.akkakv.lease.",
         }),
         new($"POST {ReleasePath}", RouteRule.Keys, (http, _) => ReleaseAsync(http), () => new(
-            "release", "Release a lease", [Key.AsRequired(), Holder.AsRequired(), Deadline],
+            "release", "Release a lease", [Key.AsRequired(), Holder.AsRequired(), Deadline, IdempotencyKeyHeader],
             new(204, "The lease is released."), Invalid, ApiResult.Error(412, "Another holder has the lease."), Unavailable)),
     ];
 

@@ -21,7 +21,7 @@ internal static class MultiEndpoints
             Body = ApiContent.Json<MultiGetBody>(),
         }),
         new($"POST {PutPath}", RouteRule.Keys, (http, _) => PutAsync(http), () => new(
-            "putMany", "Write or delete several keys", [W, Strict, Ttl, Deadline],
+            "putMany", "Write or delete several keys", [W, Strict, Ttl, Deadline, IdempotencyKeyHeader],
             ApiResult.Ok<MultiResponse>("One result per key."), Invalid, TooLarge, Unavailable)
         {
             Details = "This is not a transaction. Each write succeeds or fails independently. If an entry is malformed or the node is "

@@ -60,6 +60,8 @@ internal readonly struct HttpSender(HttpClients clients, Caller caller, RequestS
 {
     public NodeParts Node => clients.Node;
 
+    public Func<IProtocolMessage, TimeSpan, Task<ClientReply>> ToRouter => clients.ToRouter;
+
     /// <summary>Returns null if the caller has the right to a request. A denial counts as one of its errors.</summary>
     public RequestFailure? Check(IProtocolMessage request)
     {
@@ -94,9 +96,10 @@ internal readonly struct HttpSender(HttpClients clients, Caller caller, RequestS
     }
 
     /// <summary>Sends the entries that the caller has the right to, and returns a denial for each of the others.</summary>
-    public Task<ClientReply> SendAllowedAsync(MultiRequest multi, TimeSpan timeout)
+    public Task<ClientReply> SendAllowedAsync(
+        MultiRequest multi, TimeSpan timeout, Func<IProtocolMessage, TimeSpan, Task<ClientReply>>? send = null)
     {
         var sender = this;
-        return Node.Context.Access.SendAsync(caller, multi, source.Ip, allowed => sender.SendAsync(allowed, timeout));
+        return Node.Context.Access.SendAsync(caller, multi, source.Ip, allowed => sender.SendAsync(allowed, timeout, send));
     }
 }

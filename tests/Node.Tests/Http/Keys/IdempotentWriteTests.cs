@@ -5,7 +5,7 @@ namespace AkkaKv.Node.Tests;
 [Trait("Category", "Slow")]
 public sealed class IdempotentWriteTests(IdempotentWriteTests.StrongCluster fixture) : IClassFixture<IdempotentWriteTests.StrongCluster>
 {
-    private static readonly (string, string) Once = ("X-AkkaKv-Idempotency-Key", "order 17");
+    private static readonly (string, string) Once = ("Idempotency-Key", "order 17");
 
     private readonly string _key = $"s/{Guid.NewGuid():N}";
 
@@ -24,20 +24,23 @@ public sealed class IdempotentWriteTests(IdempotentWriteTests.StrongCluster fixt
         Assert.Equal("10", await ReadAsync());
     }
 
-    [Fact]
-    public async Task Retry_should_not_undo_later_writes()
+    [Theory]
+    [InlineData("")]
+    [InlineData("ordinary/")]
+    public async Task Retry_should_not_undo_later_writes(string prefix)
     {
+        var key = prefix + _key;
         var deletion = ("X-AkkaKv-Idempotency-Key", "deletion");
-        var first = await Cluster[0].Http.PutAsync($"/kv/{_key}", "old", Once, ("X-AkkaKv-Context", ""));
-        await Cluster[0].Http.DeleteAsync($"/kv/{_key}", deletion);
-        await Cluster[0].Http.PutAsync($"/kv/{_key}", "new");
+        var first = await Cluster[0].Http.PutAsync($"/kv/{key}", "old", Once, ("X-AkkaKv-Context", ""));
+        await Cluster[0].Http.DeleteAsync($"/kv/{key}", deletion);
+        await Cluster[0].Http.PutAsync($"/kv/{key}", "new");
 
-        var put = await Cluster[1].Http.PutAsync($"/kv/{_key}", "old", Once, ("X-AkkaKv-Context", ""));
-        var delete = await Cluster[2].Http.DeleteAsync($"/kv/{_key}", deletion);
+        var put = await Cluster[1].Http.PutAsync($"/kv/{key}", "old", Once, ("X-AkkaKv-Context", ""));
+        var delete = await Cluster[2].Http.DeleteAsync($"/kv/{key}", deletion);
 
         Assert.Equal((HttpStatusCode.NoContent, first.Version), (put.Status, put.Version));
         Assert.Equal(HttpStatusCode.NoContent, delete.Status);
-        Assert.Equal("new", await ReadAsync());
+        Assert.Equal("new", await ReadAsync(key));
     }
 
     [Theory]
@@ -67,11 +70,74 @@ public sealed class IdempotentWriteTests(IdempotentWriteTests.StrongCluster fixt
     }
 
     [Fact]
-    public async Task Header_that_earlier_releases_ignored_should_still_be_ignored()
+    public async Task Both_names_of_the_header_should_mean_the_same_key_with_or_without_quotes()
     {
-        var response = await Cluster.Http.PutAsync($"/kv/ordinary/{_key}", "1", ("Idempotency-Key", "order 17"));
+        await Cluster[0].Http.PostAsync($"/kv:add?key={_key}", "", Once);
+        await Cluster[1].Http.PostAsync($"/kv:add?key={_key}", "", ("Idempotency-Key", "\"order 17\""));
+        await Cluster[2].Http.PostAsync($"/kv:add?key={_key}", "", ("X-AkkaKv-Idempotency-Key", "order 17"));
 
-        Assert.Equal(HttpStatusCode.NoContent, response.Status);
+        Assert.Equal("1", await ReadAsync());
+    }
+
+    [Fact]
+    public async Task Repeated_batch_should_not_undo_later_writes()
+    {
+        var body = WithKey("""{"writes":[{"key":"KEY","value":"old"},{"key":"ordinary/KEY","value":"old"}]}""");
+        var first = await Cluster[0].Http.PostAsync("/kv:put", body, Once);
+        await Cluster[0].Http.PutAsync($"/kv/{_key}", "new");
+        await Cluster[0].Http.DeleteAsync($"/kv/ordinary/{_key}");
+
+        var second = await Cluster[1].Http.PostAsync("/kv:put", body, Once);
+
+        Assert.Equal(0, first.Json.GetProperty("failures").GetInt32());
+        Assert.Equal(first.Text, second.Text);
+        Assert.Equal("new", await ReadAsync());
+        Assert.Equal(HttpStatusCode.NotFound, (await Cluster.Http.GetAsync($"/kv/ordinary/{_key}")).Status);
+    }
+
+    [Fact]
+    public async Task Repeated_lock_request_should_keep_its_lease_and_never_take_a_new_one()
+    {
+        var target = $"/kv:acquire?key={_key}&ttl=300";
+        var first = await Cluster[0].Http.PostAsync(target, "", Once);
+        var second = await Cluster[1].Http.PostAsync(target, "", Once);
+        Assert.True(first.Status == HttpStatusCode.OK, first.Text);
+        Assert.Equal(first.Text, second.Text);
+
+        var release = $"/kv:release?key={_key}&holder={first.Json.GetProperty("holder").GetString()}";
+        Assert.Equal(HttpStatusCode.NoContent, (await Cluster[0].Http.PostAsync(release, "", ("Idempotency-Key", "release"))).Status);
+        Assert.Equal(HttpStatusCode.PreconditionFailed, (await Cluster[2].Http.PostAsync(target, "", Once)).Status);
+        Assert.Equal(HttpStatusCode.OK, (await Cluster[2].Http.PostAsync(target, "")).Status);
+        Assert.Equal(HttpStatusCode.NoContent, (await Cluster[1].Http.PostAsync(release, "", ("Idempotency-Key", "release"))).Status);
+    }
+
+    [Fact]
+    public async Task Repeated_part_of_a_collection_should_not_replace_a_later_value()
+    {
+        var type = ("Content-Type", "application/vnd.akkakv.collection.list.part+json");
+        var target = $"/kv:elements?key={_key}";
+        var first = await Cluster[0].Http.PutAsync(target, """{"offset":0,"elements":[["a"]]}""", Once, type);
+        await Cluster[0].Http.PutAsync($"/kv/{_key}", "new");
+
+        var second = await Cluster[1].Http.PutAsync(target, """{"offset":0,"elements":[["a"]]}""", Once, type);
+        var different = await Cluster[1].Http.PutAsync(target, """{"offset":0,"elements":[["b"]]}""", Once, type);
+
+        Assert.True(first.Status == HttpStatusCode.NoContent, first.Text);
+        Assert.Equal(HttpStatusCode.NoContent, second.Status);
+        AssertRejected(different, "belongs to a different request");
+        Assert.Equal("new", await ReadAsync());
+    }
+
+    [Fact]
+    public async Task Failed_condition_should_be_repeated_and_a_rejected_request_should_leave_no_receipt()
+    {
+        var key = $"ordinary/{_key}";
+        Assert.Equal(HttpStatusCode.BadRequest, (await Cluster[0].Http.PutAsync($"/kv/{key}?w=7", "1", Once)).Status);
+        Assert.Equal(HttpStatusCode.PreconditionFailed, (await Cluster[0].Http.PutAsync($"/kv/{key}", "1", Once, ("If-Match", "*"))).Status);
+        await Cluster[0].Http.PutAsync($"/kv/{key}", "2");
+
+        Assert.Equal(HttpStatusCode.PreconditionFailed, (await Cluster[1].Http.PutAsync($"/kv/{key}", "1", Once, ("If-Match", "*"))).Status);
+        Assert.Equal("2", await ReadAsync(key));
     }
 
     [Fact]
@@ -92,9 +158,9 @@ public sealed class IdempotentWriteTests(IdempotentWriteTests.StrongCluster fixt
     }
 
     [Fact]
-    public async Task Retry_that_the_key_has_forgotten_should_fail_instead_of_adding_again()
+    public async Task Retry_that_the_key_has_forgotten_should_get_the_first_response()
     {
-        await Cluster[0].Http.PostAsync($"/kv:add?key={_key}", "", Once);
+        var first = await Cluster[0].Http.PostAsync($"/kv:add?key={_key}", "", Once);
         // A key remembers at most 1,024 writers, and each of these write IDs is one.
         var ids = new Protocol.WriteIdSource();
         for (var round = 0; round < 22; round++)
@@ -106,19 +172,15 @@ public sealed class IdempotentWriteTests(IdempotentWriteTests.StrongCluster fixt
 
         var retry = await Cluster[1].Http.PostAsync($"/kv:add?key={_key}", "", Once);
 
-        Assert.Equal((HttpStatusCode.ServiceUnavailable, "Timeout"), (retry.Status, retry.Error));
-        Assert.Equal(Protocol.RequestTimeout.OfExpiredWriteId().Message, retry.Message);
+        Assert.Equal((HttpStatusCode.OK, first.Text), (retry.Status, retry.Text));
         Assert.Equal("1", await ReadAsync());
     }
 
     [Fact]
-    public async Task Write_that_could_be_applied_twice_should_be_rejected()
+    public async Task Invalid_header_should_be_rejected()
     {
         var http = Cluster.Http;
-        AssertRejected(await http.PutAsync("/kv/ordinary", "1", Once), "requires a strong key");
-        AssertRejected(await http.PostAsync("/kv:put", WithKey("""{"writes":[{"key":"KEY","value":"1"}]}"""), Once), "does not support");
-        AssertRejected(await http.PostAsync($"/kv:acquire?key={_key}&ttl=30", "", Once), "does not support");
-        AssertRejected(await http.PutAsync($"/kv:elements?key={_key}", "{}", Once), "does not support");
+        AssertRejected(await http.PutAsync($"/kv/{_key}", "1", Once, ("X-AkkaKv-Idempotency-Key", "another")), "given once");
         AssertRejected(await http.PutAsync($"/kv/{_key}", "1", Once, ("X-AkkaKv-Write-Id", $"{Guid.NewGuid():N}-1")), "not both");
         AssertRejected(await http.PutAsync($"/kv/{_key}", "1", ("X-AkkaKv-Idempotency-Key", "")), "1 to 255");
         AssertRejected(await http.PutAsync($"/kv/{_key}", "1", ("X-AkkaKv-Idempotency-Key", new string('k', 256))), "1 to 255");
@@ -139,6 +201,19 @@ public sealed class IdempotentWriteTests(IdempotentWriteTests.StrongCluster fixt
         Assert.Equal(HttpStatusCode.NoContent, (await cluster.Http.PutAsync($"/kv/{_key}", "1", Once)).Status);
     }
 
+    [Fact]
+    public async Task Header_should_work_in_a_cluster_without_a_strong_rule()
+    {
+        await using var cluster = await OneNode.StartAsync("""akkakv.cluster.declarations = ["rule lock/ ordinary", "rule counter/ ordinary"]""");
+        Assert.False(cluster[0].Running.Parts.Context.Ring!.Conflicts.HasStrong);
+
+        for (var attempt = 0; attempt < 2; attempt++)
+        {
+            var response = await cluster.Http.PostAsync("/kv:update?key=likes", """{"counter":{"add":5}}""", Once);
+            Assert.Equal((HttpStatusCode.OK, "5"), (response.Status, response.Text.Trim()));
+        }
+    }
+
     private static void AssertRejected(KvResponse response, string reason)
     {
         Assert.Equal(HttpStatusCode.BadRequest, response.Status);
@@ -147,7 +222,8 @@ public sealed class IdempotentWriteTests(IdempotentWriteTests.StrongCluster fixt
 
     private string WithKey(string text) => text.Replace("KEY", _key, StringComparison.Ordinal);
 
-    private async Task<string?> ReadAsync() => (await Cluster.Http.GetAsync($"/kv/{_key}")).Json.GetProperty("value").GetString();
+    private async Task<string?> ReadAsync(string? key = null) =>
+        (await Cluster.Http.GetAsync($"/kv/{key ?? _key}")).Json.GetProperty("value").GetString();
 
     public sealed class StrongCluster : IAsyncLifetime
     {
