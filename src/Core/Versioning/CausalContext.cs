@@ -20,6 +20,9 @@ public sealed record CausalContext(VersionVector Vector, Token KeyToken, ulong P
     /// </summary>
     internal Dot OwnDot { get; init; }
 
+    /// <summary>True if a strong key issued the context. It then has a revision in place of the purge number, and no vector.</summary>
+    internal bool IsRevision => Vector.IsEmpty && OwnDot == default && PurgeNumber > 0;
+
     /// <summary>The context of a key without a record. Unlike a write without a context, a write with it supersedes nothing.</summary>
     internal static CausalContext OfMissingKey(Token key) => new(VersionVector.Empty, key, 0);
 }

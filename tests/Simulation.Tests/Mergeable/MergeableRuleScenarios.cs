@@ -40,5 +40,16 @@ public sealed class MergeableRuleScenarios
         Assert.Equal("6", Read());
     }
 
+    [Fact]
+    public void Removal_should_reject_a_context_from_when_the_key_was_strong()
+    {
+        var context = _cluster.Send<Updated>(new UpdateSet(Key) { Add = ["old"] }).Context;
+        _cluster.SetRule(ConflictPolicy.Siblings);
+
+        _cluster.Send<BadContext>(new UpdateSet(Key) { Add = ["new"], Remove = ["old"], Context = context });
+
+        Assert.Equal("""["old"]""", Read());
+    }
+
     private string Read() => Encoding.UTF8.GetString(_cluster.Send<Found>(new Get(Key)).Value.Span);
 }

@@ -54,7 +54,7 @@ internal readonly struct WriteIntent
     /// <summary>True for an update that must also remove the additions that its client has not read.</summary>
     public bool IsBlindRemoval => Request is MergeableUpdate { Removals.IsEmpty: false } && !HasContext;
 
-    /// <summary>True if a late attempt could replace a later write. The additions of an update's retry replace nothing.</summary>
+    /// <summary>True if a late attempt could replace a later write. The additions of an update's retry replace only older ones.</summary>
     public bool ReplacesUnreadVersions(bool hasContext) => Request switch
     {
         UpdateCounter => false,

@@ -229,6 +229,10 @@ internal sealed class WriteOperation : Operation
         if (_write.KeepsSiblings) _context = CausalContext.OfMissingKey(_write.Token);
         if (_write.HasContext && Contexts.Decode(Ring, _write.Token, _write.Request.Context, out _context) is { } failure) return failure;
 
+        // Such a context covers no element, so the removal would succeed without removing anything.
+        if (_context is { IsRevision: true } && _write.Request is MergeableUpdate { Removals.IsEmpty: false })
+            return new BadContext("was issued while the key was strong");
+
         // If the key has no value, its versions are all deleted or expired. They would be useless as siblings.
         if (_write.Request.Condition.Kind == WriteConditionKind.DoesNotExist && ContextSeal.CoversNothing(_write.Request.Context))
             _context = null;
