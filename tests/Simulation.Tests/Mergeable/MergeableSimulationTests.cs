@@ -15,16 +15,17 @@ public sealed class MergeableSimulationTests(ITestOutputHelper output)
         "value became ordinary");
 
     [Theory]
-    [InlineData(nameof(MergeableBug.DuplicatesNotCanceled), "more than once", 15)]
-    [InlineData(nameof(MergeableBug.WriterReusedAfterRetry), "more than once", 77)]
-    [InlineData(nameof(MergeableBug.RemovalWithoutRead), "still has", 462)]
-    [InlineData(nameof(MergeableBug.RemovalIgnoresContext), "has lost", 10)]
-    [InlineData(nameof(MergeableBug.SiblingsDropped), "has lost", 14)]
-    [InlineData(nameof(MergeableBug.ExpiryForgetsGenerations), "has lost", 58)]
-    [InlineData(nameof(MergeableBug.DeleteForgetsHistory), "still has", 751)]
-    [InlineData(nameof(MergeableBug.DeleteMissesStrongValue), "still has", 139)]
-    public void Client_responses_should_reveal(string bug, string symptom, int likelySeed) =>
-        Seeds.Find(output, bug, (likelySeed, likelySeed + 2_000), seed =>
+    [InlineData(nameof(MergeableBug.DuplicatesNotCanceled), "more than once")]
+    [InlineData(nameof(MergeableBug.WriterReusedAfterRetry), "more than once")]
+    [InlineData(nameof(MergeableBug.RemovalWithoutRead), "still has")]
+    [InlineData(nameof(MergeableBug.RemovalIgnoresContext), "has lost")]
+    [InlineData(nameof(MergeableBug.SiblingsDropped), "has lost")]
+    [InlineData(nameof(MergeableBug.ExpiryForgetsGenerations), "has lost")]
+    [InlineData(nameof(MergeableBug.DeleteForgetsHistory), "still has")]
+    [InlineData(nameof(MergeableBug.DeleteMissesStrongValue), "still has")]
+    [Trait("Kind", "PlantedBug")]
+    public void Client_responses_should_reveal(string bug, string symptom) =>
+        Seeds.Find(output, bug, (1, 3_000), seed =>
         {
             var fault = Xunit.Record.Exception(() => MergeableRun.Run(seed, trace: null, Enum.Parse<MergeableBug>(bug)));
             if (fault?.Message.Contains(symptom, StringComparison.Ordinal) == true) throw fault;
