@@ -1,5 +1,4 @@
 using AkkaKv.Protocol;
-using AkkaKv.Testing;
 
 namespace AkkaKv.Node.Tests;
 
