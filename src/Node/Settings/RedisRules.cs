@@ -18,26 +18,8 @@ internal static class RedisRules
             .Select(database => StrongRuleOf(redis, database))
             .Distinct();
 
-    /// <summary>The error for commands on a database's keys; null if its rule is in effect.</summary>
-    /// <remarks>Client libraries wait and retry after <c>LOADING</c>, and queue workers survive it.</remarks>
-    public static RespValue? RefusalOf(ImmutableArray<ConflictRule> rules, RedisSettings redis, int database)
-    {
-        if (PolicyOf(rules, redis, database) is not { } policy)
-        {
-            return RespValue.Error(
-                $"LOADING Database {database} has no consistency rule. A node adds a strong one after it starts, if it reaches a majority. "
-                + $"If this error persists, run `{StrongRuleOf(redis, database).Command}`, then `akkakv cluster commit`.");
-        }
-
-        return ConflictPolicies.IsBecoming(policy)
-            ? RespValue.Error(
-                $"LOADING The strong rule of database {database} is not in effect yet. It needs every node to be up. "
-                + "Run `akkakv cluster rules` to see what it is waiting for.")
-            : null;
-    }
-
     /// <summary>Null if the database is ordinary, and no rule names it.</summary>
-    private static ConflictPolicy? PolicyOf(ImmutableArray<ConflictRule> rules, RedisSettings redis, int database)
+    public static ConflictPolicy? PolicyOf(ImmutableArray<ConflictRule> rules, RedisSettings redis, int database)
     {
         var prefix = Encoding.UTF8.GetBytes(redis.Prefixes[database]);
         var longest = rules.Where(rule => prefix.AsSpan().StartsWith(rule.Prefix.AsSpan())).MaxBy(rule => rule.Prefix.Length);
@@ -47,6 +29,6 @@ internal static class RedisRules
         return namesDatabase || longest.Policy >= ConflictPolicy.Strong ? longest.Policy : null;
     }
 
-    private static RuleDeclaration StrongRuleOf(RedisSettings redis, int database) =>
+    public static RuleDeclaration StrongRuleOf(RedisSettings redis, int database) =>
         new(RedisRulePrefix.Of(number => redis.Prefixes[number], database), ConflictPolicy.Strong);
 }
