@@ -7,11 +7,8 @@ namespace AkkaKv.Protocol;
 /// <param name="Stamp">Increases with each write of the writer.</param>
 internal readonly record struct WriteKey(ulong Writer, ulong Stamp)
 {
-    /// <summary>The stamp for January 1, 2020.</summary>
-    private static readonly ulong FirstStamp = HybridTimestamp.Of(1_577_836_800_000).Value;
-
     /// <summary>True if the stamp is the time of the first attempt, and not a mere sequence number.</summary>
-    public bool HasTime => Stamp >= FirstStamp;
+    public bool HasTime => Stamp >= WriteId.FirstStamp;
 
     public static WriteKey Of(WriteId id)
     {
