@@ -20,11 +20,37 @@ public sealed class LargeTransactionTests() : RedisScenario(hasTransactions: tru
     }
 
     [Fact]
-    public void Too_many_keys_should_fail_a_transaction_but_not_a_command()
-    {
+    public void Too_many_keys_should_fail_a_transaction() =>
         Assert.Matches("ERR The transaction stores values in more than 200 keys.*; Null$", Client.Run($"MULTI; {SetKeys(400)}; EXEC; GET k0"));
-        Assert.Equal("Status OK; Bulk k1", Client.Run($"{SetKeys(400)}; GET k0"));
+
+    [Theory]
+    [InlineData("MSET {0}")]
+    [InlineData("MSETNX {0}")]
+    [InlineData("MSETEX 201 {0} EX 100")]
+    public void Command_that_sets_too_many_keys_should_change_nothing(string format)
+    {
+        var command = format.Replace("{0}", Pairs(0, 201), StringComparison.Ordinal);
+
+        Assert.Matches("^Error ERR The transaction stores values in more than 200 keys.*; Null$", Client.Run($"{command}; GET k0"));
     }
+
+    [Fact]
+    public void Delete_should_be_atomic_up_to_its_limit_and_change_nothing_beyond_it()
+    {
+        Fill(501);
+
+        foreach (var name in (string[])["DEL", "UNLINK"])
+            Assert.StartsWith("Error ERR The transaction changes or deletes more than 500", Client.Run($"{name} {Names(501)}"), StringComparison.Ordinal);
+        Assert.Equal("Integer 501", Other.Run($"EXISTS {Names(501)}"));
+        Assert.Equal("Integer 500", Client.Run($"DEL {Names(500)}"));
+    }
+
+    [Theory]
+    [InlineData("MGET")]
+    [InlineData("EXISTS")]
+    [InlineData("BITOP OR result")]
+    public void Command_that_reads_too_many_keys_should_fail(string name) =>
+        Assert.StartsWith("Error ERR The transaction uses more than 1000 keys", Client.Run($"{name} {Names(1_001)}"), StringComparison.Ordinal);
 
     [Fact]
     public void Command_with_too_many_bytes_should_change_nothing()
@@ -46,7 +72,7 @@ public sealed class LargeTransactionTests() : RedisScenario(hasTransactions: tru
     [Fact]
     public void Deleting_a_missing_key_should_write_nothing()
     {
-        Client.Run(SetKeys(300));
+        Fill(300);
 
         Assert.Equal("Integer 300", Eval(transaction => Call(transaction, $"DEL {Names(900)}")));
         Assert.All(Cluster.Simulation.Nodes, node => Assert.Null(node.Disk.RowOf("redis/0/k700")));
@@ -58,7 +84,7 @@ public sealed class LargeTransactionTests() : RedisScenario(hasTransactions: tru
     [Trait("Category", "Slow")]
     public void Script_that_discovers_its_keys_one_by_one_should_run_a_bounded_number_of_times(int keys)
     {
-        Other.Run(SetKeys(keys));
+        Fill(keys);
         var runs = 0;
 
         var reply = Eval(transaction =>
@@ -100,9 +126,17 @@ public sealed class LargeTransactionTests() : RedisScenario(hasTransactions: tru
 
     private static string Names(int count) => string.Join(' ', Enumerable.Range(0, count).Select(number => $"k{number}"));
 
-    private static string SetKeys(int count) => $"MSET {string.Join(' ', Enumerable.Range(0, count).Select(number => $"k{number} k{number + 1}"))}";
+    private static string SetKeys(int count) => $"MSET {Pairs(0, count)}";
+
+    private static string Pairs(int first, int count) =>
+        string.Join(' ', Enumerable.Range(first, count).Select(number => $"k{number} k{number + 1}"));
 
     private static RespValue Call(KeyTransaction transaction, string line) => transaction.Call(CommandArguments.Of(line.Split(' ')));
+
+    private void Fill(int count)
+    {
+        for (var first = 0; first < count; first += 200) Assert.Equal("Status OK", Other.Run($"MSET {Pairs(first, Math.Min(200, count - first))}"));
+    }
 
     private string Eval(Func<KeyTransaction, RespValue> body) =>
         Client.Wait(Client.SendAsync(Script(transaction => new(body(transaction))), "eval", "", "0"));

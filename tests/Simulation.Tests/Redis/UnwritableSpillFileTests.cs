@@ -38,13 +38,13 @@ public sealed class UnwritableSpillFileTests() : RedisScenario(hasTransactions: 
     }
 
     [Fact]
-    public void Delete_that_exceeds_the_memory_should_succeed()
+    public void Delete_that_exceeds_the_memory_should_succeed_only_in_parts()
     {
         Client.Run(SetKeys(0, 40));
         Client.Run(SetKeys(40, 40));
 
-        Assert.Equal("Integer 80", Client.Run($"DEL {Names(80)}"));
-        Assert.Equal("Integer 0", Other.Run($"EXISTS {Names(80)}"));
+        Assert.Matches("^Error ERR The node cannot write the temporary file.*use fewer keys", Client.Run($"DEL {Names(80)}"));
+        Assert.Equal("Integer 40", Other.Run($"DEL {Names(40)}"));
     }
 
     private static string Names(int count) => string.Join(' ', Enumerable.Range(0, count).Select(number => $"k{number}"));

@@ -5,7 +5,7 @@ namespace AkkaKv.Node;
 /// <summary>What a transaction has used, or the limits on that.</summary>
 internal readonly record struct TransactionSize
 {
-    public const string ValueBytesLimitName = "transaction-value-bytes";
+    private const string ValueBytesLimitName = "transaction-value-bytes";
 
     private const long MiB = 1024 * 1024;
 

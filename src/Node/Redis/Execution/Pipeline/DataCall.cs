@@ -85,7 +85,7 @@ internal sealed class KeyCall(RedisSession session, KeyCommand command, CommandA
     }
 }
 
-/// <summary>Runs as a transaction if its keys allow that, and otherwise key by key.</summary>
+/// <summary>Runs as a transaction, and fails if it is too large for one. Only ordinary keys make it work key by key.</summary>
 internal sealed class MultiKeyCall(RedisSession session, MultiKeyCommand command, CommandArguments arguments) : CompoundCall(session)
 {
     public override ReadOnlyMemory<byte>? OnlyKey { get; } = CommandKeys.OnlyKeyOf(command, arguments);
@@ -105,12 +105,13 @@ internal sealed class MultiKeyCall(RedisSession session, MultiKeyCommand command
 
     private bool IsAtomic => OnlyKey is null && Session.Services.HasTransactions;
 
+    private bool NamesOrdinaryKey =>
+        Session.Services.Cluster.Ring?.Conflicts is { } rules && Keys.Any(use => !rules.AllowsTransactions(use.Key.Span));
+
     public override ValueTask<RespValue> RunAloneAsync()
     {
         if (command.IsAtomic) return IsAtomic ? MultiKeyTransaction.RunAsync(this) : RunOnOneKeyAsync();
-        if (!IsAtomic) return RunKeyByKeyAsync();
-        var transaction = new MultiKeyTransaction(Session);
-        return transaction.TryAdd(this) ? transaction.RunAloneAsync(fallback: RunKeyByKeyAsync) : RunKeyByKeyAsync();
+        return IsAtomic && !NamesOrdinaryKey ? MultiKeyTransaction.RunAsync(this, fallback: RunKeyByKeyAsync) : RunKeyByKeyAsync();
     }
 
     /// <summary>The client is checked after the keys were read, so it never takes an element that arrived after it had left.</summary>

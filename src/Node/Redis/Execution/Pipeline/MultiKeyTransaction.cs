@@ -14,9 +14,6 @@ internal sealed class MultiKeyTransaction(RedisSession session, int expectedCall
     /// <summary>True if the last run used a key that is not strong.</summary>
     private bool _hasOrdinaryKey;
 
-    /// <summary>Why the calls were not committed; usually null.</summary>
-    private RequestFailure? _failure;
-
     /// <summary>The listings that the first call has lacked in the last run. If there are any, the run wrote nothing.</summary>
     private IReadOnlyList<ListingStep>? _wantedListings;
 
@@ -26,13 +23,15 @@ internal sealed class MultiKeyTransaction(RedisSession session, int expectedCall
     /// <summary>The number of keys that the calls name, including repetitions.</summary>
     public int KeyCount => _uses.Count;
 
-    /// <summary>Runs a call that must be atomic.</summary>
-    public static ValueTask<RespValue> RunAsync(DataCall call)
+    /// <summary>Runs a call atomically.</summary>
+    /// <param name="call">The call.</param>
+    /// <param name="fallback">Runs instead if the call uses a key that is not strong; null to return an error.</param>
+    public static ValueTask<RespValue> RunAsync(DataCall call, Func<ValueTask<RespValue>>? fallback = null)
     {
         var transaction = new MultiKeyTransaction(call.Session);
         // The run decides, because a call may name keys that it does not use.
         if (!transaction.TryAdd(call)) transaction.Calls.Add(call);
-        return transaction.RunAloneAsync(fallback: null);
+        return transaction.RunAloneAsync(fallback);
     }
 
     /// <summary>Adds a call, unless it names an ordinary key, or more keys than fit.</summary>
@@ -60,19 +59,18 @@ internal sealed class MultiKeyTransaction(RedisSession session, int expectedCall
     }
 
     /// <summary>Commits the only call, and returns its reply.</summary>
-    /// <param name="fallback">Runs instead if <see cref="MayFallBack"/>; null to return an error.</param>
+    /// <param name="fallback">Runs instead if the call uses a key that is not strong; null to return an error.</param>
     public async ValueTask<RespValue> RunAloneAsync(Func<ValueTask<RespValue>>? fallback)
     {
         Invariant.Assert(Count == 1);
         var fits = await CommitAsync().ConfigureAwait(false);
-        if (fits || fallback is null || !MayFallBack()) return await ReplyAsync(0).ConfigureAwait(false);
+        if (fits || fallback is null || !_hasOrdinaryKey) return await ReplyAsync(0).ConfigureAwait(false);
         return await fallback().ConfigureAwait(false);
     }
 
     public override async ValueTask<bool> CommitAsync()
     {
-        _failure = await TransactAsync(Services.Transactions!).ConfigureAwait(false);
-        if (_failure is not { } failure) return true;
+        if (await TransactAsync(Services.Transactions!).ConfigureAwait(false) is not { } failure) return true;
         FailAll(call => RedisFailures.ToError(failure, call.MayWrite));
         // An outage may concern only one of the calls.
         if (failure.IsOutage) return Count == 1;
@@ -85,17 +83,6 @@ internal sealed class MultiKeyTransaction(RedisSession session, int expectedCall
         if (result.Outcome != CallOutcome.NeedsListings) return base.Record(result, view);
         if (AnsweredCount == 0) _wantedListings = result.WantedListings;
         return false;
-    }
-
-    /// <summary>A command such as <c>DEL</c> also works key by key, which helps unless the size of its own writes is the problem.</summary>
-    private bool MayFallBack()
-    {
-        if (_hasOrdinaryKey) return true;
-        if (Calls[0] is not MultiKeyCall { Commands: [{ Command.Name: var name }] }) return false;
-
-        // A full disk must not prevent the deletes that would free it.
-        if (_failure is BadRequest { Limit: LargeWorkspace.UnwritableLimitName }) return name is "del" or "unlink" or "exists" or "touch";
-        return name != "copy" && _failure is not BadRequest { Limit: TransactionSize.ValueBytesLimitName };
     }
 
     private async ValueTask<RequestFailure?> TransactAsync(TransactionEngine engine)

@@ -6,7 +6,7 @@ namespace AkkaKv.Node;
 /// <remarks>A node with a full disk still serves clients from the other replicas, so it uses a limited amount of memory instead.</remarks>
 internal sealed class LargeWorkspace(TransactionEnvironment environment, LockPlan locks, MemoryAccount memory) : IDisposable
 {
-    public const string UnwritableLimitName = "transaction-file";
+    private const string UnwritableLimitName = "transaction-file";
 
     private const long SpillBytesLimit = 4L << 30;
 
@@ -87,7 +87,8 @@ internal sealed class LargeWorkspace(TransactionEnvironment environment, LockPla
         var remedy = cause is UnauthorizedAccessException or DirectoryNotFoundException
             ? "Check that its data directory exists and is writable."
             : "Check the free space and the health of its data disk.";
-        return new($"The node cannot write the temporary file of a large transaction. Nothing was changed. {remedy}")
+        return new(
+            $"The node cannot write the temporary file of a large transaction. Nothing was changed. {remedy} Until then, use fewer keys.")
         {
             Limit = UnwritableLimitName,
         };
