@@ -33,7 +33,7 @@ async function send(method, path, options = {}) {
   const { query = {}, body, signal, timeout = TIMEOUT, expect = [200, 204], credentials = credentialHeaders() } = options;
   // Without the leading dot, "kv:get" would be parsed as a URL with the scheme "kv".
   const url = new URL(`./${path}`, ROOT);
-  // URLSearchParams encodes a space as a plus, but a node reads a plus literally.
+  // The values are already percent-encoded, because URLSearchParams cannot encode a binary key.
   url.search = Object.entries(query).filter(([, value]) => value != null).map(([name, value]) => `${name}=${value}`).join('&');
   // With X-Requested-With, a 401 has no Basic challenge, so the browser does not show its own dialog.
   const headers = { ...options.headers, ...credentials, 'X-Requested-With': 'akkakv-console' };
@@ -115,7 +115,7 @@ export const explain = async key => (await send('GET', 'cluster/explain', { quer
 
 /**
  * Returns a page of keys with their version counts and ETags, and the next page's cursor (null after the last page).
- * @param position In key order, the previous page's cursor or the key to start from. In token order, only the cursor.
+ * @param position The previous page's cursor. In key order, also the key from which the listing started.
  */
 export async function list(prefix, order, { cursor, from }, signal) {
   // Older nodes reject the order parameter, and token order is the default.

@@ -121,7 +121,7 @@ export class KeyList {
         const page = await api.list(this.#prefix, this.#order, this.#next, signal);
         if (signal.aborted) return;
         this.#rows.push(...page.rows);
-        this.#next = page.cursor === null ? null : this.#skipFolder(page.rows.at(-1)) ?? { cursor: page.cursor };
+        this.#next = page.cursor === null ? null : this.#skipFolder(page.rows.at(-1)) ?? { ...this.#next, cursor: page.cursor };
       }
     } catch (error) {
       if (signal.aborted) return;

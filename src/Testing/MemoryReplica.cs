@@ -137,8 +137,7 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
         Put put when HeldLeaseOf(put.Key) is { } held => held,
         WriteRequest write => Write(write),
         ListKeys list => Page(list),
-        QueryIndex query => Page(query),
-        Scan scan => Page(scan),
+        IListing listing => PageAtCursor(listing),
         _ => throw new ArgumentException($"A client cannot send a {request.GetType().Name}.", nameof(request)),
     };
 
@@ -365,10 +364,16 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
         return ended > 1 ? ended : 0;
     }
 
+    private ClientReply PageAtCursor(IListing listing) => ListingCursor.Seal(listing, ListingCursor.Open(listing) switch
+    {
+        QueryIndex query => Page(query),
+        Scan scan => Page(scan),
+        _ => ListingCursor.Invalid,
+    });
+
     private ClientReply Page(Scan scan)
     {
-        if (MemoryRow.At(scan.Cursor) is not { } from)
-            return new BadRequest("The cursor is invalid. Use the cursor from the previous page.");
+        if (MemoryRow.At(scan.Cursor) is not { } from) return ListingCursor.Invalid;
         if (_rows.Max is not { } last || from.CompareTo(last) > 0) return new ScanPage([], default);
         var now = cluster.Time.GetUtcNow();
         var rows = ImmutableArray.CreateBuilder<ScanRow>();

@@ -114,7 +114,7 @@ internal static class ListCommand
 
     private static string Nothing(KeyQuery query) =>
         query.Index is not null ? NoMatch(query)
-        : (query.From ?? query.Until) is not null ? "No keys are in this range. --from and --until are whole keys, including the prefix."
+        : (query.From ?? query.Until) is not null ? "No keys are in this range."
         : query.Prefix.Length == 0 ? "There are no keys."
         : $"No key begins with {KvJson.Display(Encoding.UTF8.GetBytes(query.Prefix))}."
             + (query.Prefix.EndsWith('*') ? " Prefixes do not support wildcards; omit the *." : "");

@@ -49,7 +49,7 @@ public static class AkkaKvListExtensions
         if (options is { From: not null, After: not null }) throw new ArgumentException("Set From or After, not both.", nameof(options));
         return new ListKeys(prefix)
         {
-            From = options.After is { } last ? KeyBounds.After(KeyText.ToBytes(last).Span) : KeyText.ToBytes(options.From ?? ""),
+            From = options.After is [_, ..] last ? KeyBounds.After(KeyText.ToBytes(last).Span) : KeyText.ToBytes(options.From ?? ""),
             Until = KeyText.ToBytes(options.Until ?? ""),
             R = options.Consistency,
             Timeout = options.Timeout,

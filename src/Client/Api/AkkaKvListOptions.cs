@@ -3,9 +3,10 @@ using AkkaKv.Protocol;
 namespace AkkaKv;
 
 /// <summary>Options for ordered listings. Keys and bounds are compared as UTF-8 bytes. Immutable.</summary>
+/// <remarks>A bound is a whole key. The listing fails if a bound does not begin with its prefix.</remarks>
 public sealed class AkkaKvListOptions
 {
-    /// <summary>Starts at this key (inclusive); null for no lower bound. It is a whole key, including the prefix.</summary>
+    /// <summary>Starts at this key (inclusive); null for no lower bound.</summary>
     public string? From { get; init; }
 
     /// <summary>Starts after this key (exclusive). To continue an earlier listing, pass its last key.</summary>

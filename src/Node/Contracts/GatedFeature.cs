@@ -78,6 +78,9 @@ internal sealed record GatedFeature(string Name, NodeFeature Level, string Descr
     public static GatedFeature IdempotencyKeys { get; } =
         Add("idempotency-keys", NodeFeature.Version050, "Writing with an idempotency key");
 
+    public static GatedFeature CheckedCursors { get; } =
+        Add("checked-cursors", NodeFeature.Version060, "Rejecting the cursor of another listing");
+
     public static IReadOnlyList<GatedFeature> All => Registered;
 
     /// <summary>The error message for a request that needs this feature too early.</summary>

@@ -182,19 +182,6 @@ public sealed class HttpMalformedTests(SharedCluster shared)
         Assert.Equal("whole", (await Http.GetAsync("/kv/part")).Json.GetProperty("value").GetString());
     }
 
-    [Fact]
-    public async Task Plus_in_a_query_should_stay_a_plus_and_the_response_should_say_so()
-    {
-        var put = await Http.PutAsync("/kv?key=a+b&value=c+d");
-        Assert.Contains("%20", put.Header("X-AkkaKv-Warning"), StringComparison.Ordinal);
-        var get = await Http.GetAsync("/kv/a+b");
-        Assert.Equal(("a+b", "c+d"), (get.Json.GetProperty("key").GetString(), get.Json.GetProperty("value").GetString()));
-
-        Assert.Contains("%20", (await Http.GetAsync("/kv?key=no+such+key")).Message, StringComparison.Ordinal);
-        Assert.DoesNotContain("%20", (await Http.GetAsync("/kv?key=no%20such%20key")).Message, StringComparison.Ordinal);
-        Assert.Null((await Http.PutAsync("/kv?key=a%20b&value=c%20d")).Header("X-AkkaKv-Warning"));
-    }
-
     private static void AssertNamed(KvResponse response, string error, string fault)
     {
         Assert.Equal((HttpStatusCode.BadRequest, error), (response.Status, response.Error));

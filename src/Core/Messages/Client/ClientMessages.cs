@@ -236,7 +236,7 @@ public sealed record Get : ClientRequest
 /// </summary>
 public sealed record Scan : IClientRequest, IListing
 {
-    /// <summary>The cursor of the previous page; empty for the first page.</summary>
+    /// <summary>The cursor of the previous page of a scan with the same prefix; empty for the first page.</summary>
     public ReadOnlyMemory<byte> Cursor { get; init; }
 
     /// <summary>The maximum number of rows in the page, from 1 to 1,000.</summary>
@@ -255,6 +255,9 @@ public sealed record Scan : IClientRequest, IListing
 
     /// <summary>Null unless the request belongs to a sampled trace.</summary>
     internal TraceParent? Trace { get; init; }
+
+    /// <summary>True for the node's own scans, whose cursors are bare row keys (<see cref="ListingCursor"/>). Not serialized.</summary>
+    internal bool UsesPositions { get; init; }
 
     IListing IListing.WithTimeout(TimeSpan timeout) => this with { Timeout = timeout };
 }

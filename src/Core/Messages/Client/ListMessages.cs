@@ -25,10 +25,12 @@ public sealed record ListKeys : IClientRequest, IOrderedListing
     /// <summary>Lists only keys with this prefix; empty for all keys.</summary>
     public ReadOnlyMemory<byte> Prefix { get; init; }
 
-    /// <summary>The inclusive lower bound; empty for none. For the next page, set it to <see cref="KeyPage.Next"/>.</summary>
+    /// <summary>
+    /// The inclusive lower bound, including the prefix; empty for none. For the next page, set it to <see cref="KeyPage.Next"/>.
+    /// </summary>
     public ReadOnlyMemory<byte> From { get; init; }
 
-    /// <summary>The exclusive upper bound; empty for none.</summary>
+    /// <summary>The exclusive upper bound, including the prefix; empty for none.</summary>
     public ReadOnlyMemory<byte> Until { get; init; }
 
     /// <summary>The maximum number of keys in the page, from 1 to 1,000.</summary>
@@ -56,6 +58,18 @@ public sealed record ListKeys : IClientRequest, IOrderedListing
 
     IOrderedListing IOrderedListing.PageAt(ReadOnlyMemory<byte> next, int limit) =>
         this with { From = next.IsEmpty ? From : next, Limit = limit };
+
+    /// <summary>Returns null if both bounds lie within the prefix. The upper bound may also be the end of the prefix's range.</summary>
+    internal BadRequest? ValidateBounds()
+    {
+        if (!IsInPrefix(From)) return OutsidePrefix("lower");
+        return IsInPrefix(Until) || Until.Span.SequenceEqual(KeyBounds.OfPrefix(Prefix).Until.Span) ? null : OutsidePrefix("upper");
+    }
+
+    private static BadRequest OutsidePrefix(string side) =>
+        new($"The {side} bound of the listing does not begin with its prefix. A bound is a whole key, including the prefix.");
+
+    private bool IsInPrefix(ReadOnlyMemory<byte> bound) => bound.IsEmpty || bound.Span.StartsWith(Prefix.Span);
 }
 
 /// <summary>A page of a <see cref="ListKeys"/> or <see cref="QueryIndex"/> request.</summary>

@@ -23,7 +23,7 @@ public sealed record QueryIndex(string Index) : IClientRequest, IOrderedListing
     /// <summary>The exclusive upper bound of the field; null for none.</summary>
     public IndexValue? Until { get; init; }
 
-    /// <summary>The <see cref="KeyPage.Next"/> of the previous page; empty for the first page.</summary>
+    /// <summary>The <see cref="KeyPage.Next"/> of the previous page of the same query; empty for the first page.</summary>
     public ReadOnlyMemory<byte> Cursor { get; init; }
 
     /// <summary>The maximum number of rows in the page, from 1 to 1,000.</summary>
@@ -75,7 +75,7 @@ public sealed record QueryIndex(string Index) : IClientRequest, IOrderedListing
     {
         _ when !FieldIndex.IsValidName(Index ?? "") => new("An index name has 1 to 64 letters, digits, dots, hyphens and underscores."),
         { Limit: < 1 or > ListKeys.MaximumLimit } => new("The page limit must be from 1 to 1,000."),
-        { Cursor.Length: > IndexEntry.MaximumBytes + 1 } => new("The cursor is invalid. Pass the cursor of the previous page unchanged."),
+        { Cursor.Length: > IndexEntry.MaximumBytes + 1 + ListingCursor.ChecksumBytes } => ListingCursor.Invalid,
         { EqualTo: not null } and ({ From: not null } or { Until: not null }) => new("A query takes a value or a range, but not both."),
         { From: { } from, Until: { } until } when from.Kind != until.Kind =>
             new("The bounds of a range must have the same type. Quotes make a value a string."),

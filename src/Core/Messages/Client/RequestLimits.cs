@@ -54,6 +54,7 @@ internal static class RequestLimits
         ListKeys list when Math.Max(list.From.Length, list.Until.Length) is > KeyBounds.MaximumBoundBytes and var bytes =>
             new KeyTooLarge(bytes, KeyLimits.MaximumBytes),
         ListKeys { Limit: < 1 or > ListKeys.MaximumLimit } => new BadRequest("The page limit must be from 1 to 1,000."),
+        ListKeys list => list.ValidateBounds(),
         QueryIndex query => query.Validate(),
         WatchKeys { Key.Length: > KeyLimits.MaximumBytes } or WatchKeys { Key.IsEmpty: true, IsPrefix: false } =>
             new KeyTooLarge(((WatchKeys)request).Key.Length, KeyLimits.MaximumBytes),

@@ -5,7 +5,7 @@ namespace AkkaKv.Node;
 /// <summary>The parameters and responses that key routes share. They are initialized only for the OpenAPI document.</summary>
 internal static class KeyDocumentation
 {
-    public static readonly ApiParameter Key = new("key", "The key, percent-encoded. A '+' is a literal plus sign.");
+    public static readonly ApiParameter Key = new("key", "The key, percent-encoded. A '+' is a space.");
     public static readonly ApiParameter W = new("w", "The write quorum: a number, or a level such as one, quorum or all.");
     public static readonly ApiParameter R = new("r", "The read quorum: a number, or a level such as one, quorum or all.");
     public static readonly ApiParameter Strict = new("strict", "Exclude fallback nodes from the quorum.", ApiType.Boolean);
@@ -57,8 +57,8 @@ internal static class KeyDocumentation
         new("incomplete", "With index, return the reachable results instead of an error if a partition lacks its quorum.", ApiType.Boolean),
         new("values", "Set to false to list keys without their values.", ApiType.Boolean),
         new("limit", "The maximum number of keys per page. The default is the largest page.", ApiType.Integer),
-        new("cursor", "The X-AkkaKv-Cursor header of the previous page. Repeat the other parameters with it. Any node accepts it, and "
-            + "it does not expire."),
+        new("cursor", "The X-AkkaKv-Cursor header of the previous page. It is valid only with the same order, prefix, index and bounds. "
+            + "Any node accepts it, and it does not expire."),
     ];
 
     public static readonly ApiParameter[] VersionHeaders =

@@ -95,12 +95,10 @@ internal static class KeyEndpoints
             case NotFound notFound:
                 HttpDoor.Describe(http, MissingKeyContext.ForRead(http, message.Key, notFound), "", "", notFound.Replicas);
                 if (notFound.IsSloppy) http.Response.Headers[FoundResponse.SloppyHeader] = "true";
-                var text = $"The key has no value. {request.PlusNote}".TrimEnd();
-                return HttpDoor.JsonAsync(http, StatusCodes.Status404NotFound, ApiJson.Error("NotFound", text));
+                return HttpDoor.JsonAsync(http, StatusCodes.Status404NotFound, ApiJson.Error("NotFound", "The key has no value."));
             case WriteDone done:
                 HttpDoor.Describe(http, done.Context, done.ETag, done.Version, done.Replicas);
-                if (done.Warning.Length + request.PlusNote.Length > 0)
-                    http.Response.Headers["X-AkkaKv-Warning"] = $"{done.Warning} {request.PlusNote}".Trim();
+                if (done.Warning.Length > 0) http.Response.Headers["X-AkkaKv-Warning"] = done.Warning;
                 if (done.UnseenReplaced > 0)
                     http.Response.Headers["X-AkkaKv-Unseen-Replaced"] = done.UnseenReplaced.ToString(CultureInfo.InvariantCulture);
                 if (done.Siblings > 0) http.Response.Headers["X-AkkaKv-Siblings"] = done.Siblings.ToString(CultureInfo.InvariantCulture);

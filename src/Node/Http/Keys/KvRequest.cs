@@ -75,9 +75,6 @@ internal sealed class KvRequest
     /// <summary>The key, or null if the request has none.</summary>
     public byte[]? Key => _target.PathKey ?? _target.BytesOf("key");
 
-    /// <summary>Explains how a <c>+</c> in the query was interpreted. Empty if the query has none.</summary>
-    public string PlusNote => _target.HasPlus ? "A '+' in the query is a literal plus sign. Use %20 for a space." : "";
-
     /// <summary>True if the context header is present but empty.</summary>
     public bool HasEmptyContext => HeaderOf(ContextHeader) is "";
 
@@ -284,7 +281,9 @@ internal sealed class KvRequest
         };
     }
 
-    /// <summary>Reads a query of an index, a <see cref="ListKeys"/> for key order, or a <see cref="Scan"/> for token order.</summary>
+    /// <summary>
+    /// Reads a query of an index, a <see cref="ListKeys"/> for key order, or a <see cref="Scan"/> for token order, without its cursor.
+    /// </summary>
     public IListing ReadListing()
     {
         var limit = 1000;
@@ -296,20 +295,27 @@ internal sealed class KvRequest
 
         if (IsIndexQuery) return ReadIndexQuery() with { Limit = limit, OmitsValues = OmitsValues };
         var prefix = _target.BytesOf("prefix") ?? [];
-        if (!IsInKeyOrder())
-            return new Scan { Cursor = Cursor(""), Limit = limit, Timeout = Timeout, Prefix = prefix, OmitsValues = OmitsValues };
-        var range = new KeyBounds(_target.BytesOf("from"), _target.BytesOf("until"))
-            .Intersect(new KeyBounds(Cursor(ListingEndpoint.KeyCursorPrefix), default));
+        if (!IsInKeyOrder()) return new Scan { Limit = limit, Timeout = Timeout, Prefix = prefix, OmitsValues = OmitsValues };
         return new ListKeys
         {
             Prefix = prefix,
-            From = range.From,
-            Until = range.Until,
+            From = _target.BytesOf("from"),
+            Until = _target.BytesOf("until"),
             Limit = limit,
             OmitsValues = OmitsValues,
             R = Level("r"),
             Timeout = Timeout,
         };
+    }
+
+    /// <summary>Reads the cursor of a listing, which must begin with this text. Empty for the first page.</summary>
+    public byte[] ReadCursor(string prefix)
+    {
+        if (_target.TextOf("cursor") is not { Length: > 0 } text) return [];
+        var encoded = text.StartsWith(prefix, StringComparison.Ordinal) ? text[prefix.Length..] : "";
+        return Base64Url.IsValid(encoded, out var bytes) && bytes > 0
+            ? Base64Url.DecodeFromChars(encoded)
+            : throw new BadHttpInput("cursor is malformed; it must be the X-AkkaKv-Cursor header of the previous page, in the same order.");
     }
 
     private QueryIndex ReadIndexQuery() =>
@@ -318,7 +324,6 @@ internal sealed class KvRequest
             EqualTo = IndexValueOf("equals"),
             From = IndexValueOf("from"),
             Until = IndexValueOf("until"),
-            Cursor = Cursor(ListingEndpoint.IndexCursorPrefix),
             AllowsIncomplete = Flag("incomplete"),
             R = Level("r"),
             Timeout = Timeout,
@@ -344,14 +349,6 @@ internal sealed class KvRequest
             "token" => needsKeyOrder is null ? false : throw new BadHttpInput($"{needsKeyOrder} requires order=key."),
             var text => throw new BadHttpInput($"order is '{text}'; it must be key or token."),
         };
-    }
-
-    private byte[] Cursor(string prefix)
-    {
-        if (_target.TextOf("cursor") is not { Length: > 0 } text) return [];
-        return text.StartsWith(prefix, StringComparison.Ordinal) && Base64Url.IsValid(text.AsSpan(prefix.Length))
-            ? Base64Url.DecodeFromChars(text.AsSpan(prefix.Length))
-            : throw new BadHttpInput("cursor is malformed; it must be the X-AkkaKv-Cursor header of the previous page, in the same order.");
     }
 
     /// <summary>Form data in the body would otherwise be silently ignored, and the defaults used instead.</summary>

@@ -19,19 +19,41 @@ internal static class ListingEndpoint
     {
         var listing = request.ReadListing();
         var format = request.ValueFormat;
-        var reply = listing is Scan scan
-            ? await ListingPage.ReadAsync(http, scan).ConfigureAwait(false)
-            : await HttpDoor.AskAsync(http, listing, listing.Timeout).ConfigureAwait(false);
+        var cursorPrefix = CursorPrefixOf(listing);
+        var reply = await ReadPageAsync(http, listing, request.ReadCursor(cursorPrefix)).ConfigureAwait(false);
         if (reply is KeyPage { IsIncomplete: true }) http.Response.Headers[IncompleteHeader] = "true";
-        // A space that was encoded as a plus sign finds nothing, without an error.
-        if (listing is QueryIndex && request.PlusNote.Length > 0) http.Response.Headers["X-AkkaKv-Warning"] = request.PlusNote;
         await (reply switch
         {
-            KeyPage page =>
-                SendAsync(http, listing, format, page.Rows, listing is QueryIndex ? IndexCursorPrefix : KeyCursorPrefix, page.Next),
-            ScanPage page => SendAsync(http, listing, format, page.Rows, "", page.Cursor),
+            KeyPage page => SendAsync(http, listing, format, page.Rows, cursorPrefix, page.Next),
+            ScanPage page => SendAsync(http, listing, format, page.Rows, cursorPrefix, page.Cursor),
             _ => HttpDoor.FailAsync(http, (RequestFailure)reply),
         }).ConfigureAwait(false);
+    }
+
+    private static string CursorPrefixOf(IListing listing) => listing switch
+    {
+        QueryIndex => IndexCursorPrefix,
+        ListKeys => KeyCursorPrefix,
+        _ => "",
+    };
+
+    /// <summary>Only a query's cursor is left to the router. A listing's message has none, and a scan takes several requests.</summary>
+    private static async Task<ClientReply> ReadPageAsync(HttpContext http, IListing listing, byte[] cursor)
+    {
+        if (listing is QueryIndex query)
+            return await HttpDoor.AskAsync(http, query with { Cursor = cursor }, query.Timeout).ConfigureAwait(false);
+
+        var ring = http.RequestServices.GetRequiredService<NodeParts>().Context.Ring;
+        if (ClientCursors.PositionOf(listing, cursor, ring) is not { } position) return ListingCursor.Invalid;
+        var reply = listing is ListKeys list
+            ? await HttpDoor.AskAsync(http, position.IsEmpty ? list : list with { From = position }, list.Timeout).ConfigureAwait(false)
+            : await ListingPage.ReadAsync(http, (Scan)listing with { Cursor = position, UsesPositions = true }).ConfigureAwait(false);
+        return reply switch
+        {
+            KeyPage page => page with { Next = ClientCursors.CursorOf(listing, page.Next, ring) },
+            ScanPage page => page with { Cursor = ClientCursors.CursorOf(listing, page.Cursor, ring) },
+            _ => reply,
+        };
     }
 
     private static async Task SendAsync(

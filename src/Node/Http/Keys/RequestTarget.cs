@@ -5,7 +5,7 @@ namespace AkkaKv.Node;
 
 /// <summary>
 /// A request's path and query, parsed from the raw target. Keys are arbitrary bytes, and ASP.NET Core's decoding would lose those that are
-/// not valid UTF-8.
+/// not valid UTF-8. As in HTML forms, a <c>+</c> is a space in the query, but not in the path.
 /// </summary>
 internal sealed class RequestTarget
 {
@@ -21,11 +21,6 @@ internal sealed class RequestTarget
     /// <summary>The names of the query's parameters.</summary>
     public IReadOnlyCollection<string> Parameters => _query.Keys;
 
-    /// <summary>
-    /// True if the query contains a <c>+</c>. We treat it literally, but HTML forms and <c>curl --data-urlencode</c> use it for a space.
-    /// </summary>
-    public bool HasPlus { get; private set; }
-
     /// <summary>Parses a request target.</summary>
     /// <param name="raw">The target as the client sent it: path and query, or an absolute URL.</param>
     /// <param name="prefix">The route's path, without a trailing slash.</param>
@@ -36,7 +31,7 @@ internal sealed class RequestTarget
         target = null;
         var path = PathOf(raw).AsSpan();
         var question = path.IndexOf('?');
-        var query = question < 0 ? [] : path[(question + 1)..];
+        var query = question < 0 ? [] : path[(question + 1)..].ToString().Replace('+', ' ').AsSpan();
         if (question >= 0) path = path[..question];
 
         // Routing matched the decoded, normalized path. The prefix is removed from the raw path, so it must appear there literally.
@@ -46,7 +41,7 @@ internal sealed class RequestTarget
             return false;
         }
 
-        var parsed = new RequestTarget { HasPlus = query.Contains('+') };
+        var parsed = new RequestTarget();
         if (path.Length > prefix.Length + 1)
         {
             if (Decoded(path[(prefix.Length + 1)..]) is not { } key)

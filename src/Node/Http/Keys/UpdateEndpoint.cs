@@ -49,8 +49,7 @@ internal static class UpdateEndpoint
 
         CacheHeaders.Add(http);
         HttpDoor.Describe(http, updated.Context, updated.ETag, updated.Version, updated.Replicas);
-        if (updated.Warning.Length + request.PlusNote.Length > 0)
-            http.Response.Headers[Warning.Name] = $"{updated.Warning} {request.PlusNote}".Trim();
+        if (updated.Warning.Length > 0) http.Response.Headers[Warning.Name] = updated.Warning;
         http.Response.ContentType = HttpDoor.JsonType;
         await ResponseBody.SendAsync(http, updated.Value, followsWrite: true).ConfigureAwait(false);
     }

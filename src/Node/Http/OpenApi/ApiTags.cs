@@ -10,8 +10,8 @@ internal static class ApiTags
             Unknown and duplicate parameters are rejected, and so are duplicates of the documented headers.
 
             Percent-encode the key in the path or the query, but not the prefix /kv/. Keys that contain NUL, and the keys . and .., require
-            the query form. In a query, + is a literal plus sign; HTML forms and curl --data-urlencode produce it for a space, so the node
-            warns when it sees one. In JSON, bytes that are not UTF-8 appear as base64 in key64 or value64.
+            the query form. In a query, + is a space, and %2B is a plus sign. In JSON, bytes that are not UTF-8 appear as base64 in key64 or
+            value64.
             """,
         "Monitoring" => "These routes need no token or login.",
         "Diagnostics" => "The routes for clients, slow requests and sizes cover all members. The others show the responding node's view.",

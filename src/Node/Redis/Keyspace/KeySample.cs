@@ -42,7 +42,9 @@ internal static class KeySample
     }
 
     private static async ValueTask<ScanPage?> ReadAsync(
-        IClusterClient cluster, ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> cursor, int limit) =>
-        await cluster.SendWithRetriesAsync(new Scan { Prefix = prefix, Cursor = cursor, Limit = limit, OmitsValues = true })
-            .ConfigureAwait(false) as ScanPage;
+        IClusterClient cluster, ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> cursor, int limit)
+    {
+        var scan = new Scan { Prefix = prefix, Cursor = cursor, Limit = limit, OmitsValues = true, UsesPositions = true };
+        return await cluster.SendWithRetriesAsync(scan).ConfigureAwait(false) as ScanPage;
+    }
 }

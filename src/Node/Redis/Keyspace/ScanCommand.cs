@@ -16,7 +16,7 @@ internal static class ScanCommand
     private static readonly RespValue _invalidCursor = RespValue.Error("ERR invalid cursor");
 
     private static readonly RespValue _unknownCursor = RespValue.Error(
-        "ERR invalid cursor: it has expired, or was not returned by a scan of this database. Start again with cursor 0.");
+        "ERR invalid cursor: it has expired, or was not returned by a scan of this database and pattern. Start again with cursor 0.");
 
     /// <param name="Filter">The keys to return; null for a type that no key can have.</param>
     /// <param name="Count">How many keys to examine.</param>
@@ -36,7 +36,7 @@ internal static class ScanCommand
             var (position, lookupFailure) = await ScanCursors.FindAsync(cluster, cursor).ConfigureAwait(false);
             if (lookupFailure is not null) return Failed(lookupFailure);
             // A cursor is a hash of a key, so accepting another user's cursor would confirm that the key exists.
-            if (!position.Span.StartsWith(session.Prefix.Span) || !session.Connection.MayRead(position.Span)) return _unknownCursor;
+            if (!position.Span.StartsWith(filter.Prefix.Span) || !session.Connection.MayRead(position.Span)) return _unknownCursor;
             listing.Position = position;
         }
 

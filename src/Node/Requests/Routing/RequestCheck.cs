@@ -14,7 +14,7 @@ internal static class RequestCheck
         Put put when CollectionTypes.IsReserved(put.ContentType) => put.IsFromNode ? null : CollectionAccess.ReservedType,
         // A backup can hold a set or map that a merge has taken past the limit.
         Put { IsFromNode: true } put when MergeableTypes.Of(put.ContentType) is not null => RequestLimits.Validate(put, int.MaxValue),
-        Scan scan when ScanOperation.TokenOf(scan.Cursor) is null => new BadRequest("The cursor was not returned by a scan."),
+        Scan scan when ScanOperation.TokenOf(scan.Cursor) is null => ListingCursor.Invalid,
         _ => RequestLimits.Validate(request, valueBytesLimit),
     };
 

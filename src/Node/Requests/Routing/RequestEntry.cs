@@ -80,6 +80,7 @@ internal sealed class RequestEntry(RequestRouterEnvironment environment)
         {
             Overloaded overloaded => environment.Meters.Refuse(overloaded),
             NotEnoughReplicas tooFew when request is not null => Explain(tooFew, request, ring),
+            _ when request is IListing listing => ClientCursors.Seal(listing, reply, ring),
             _ => reply,
         };
     }

@@ -126,6 +126,17 @@ internal sealed class RequestRouter<TClient>
     /// <param name="isAdmitted">True if the client's ticket already counts the request.</param>
     public void Accept(IProtocolMessage request, TClient client, TimeSpan? remaining, bool isAdmitted = false)
     {
+        if (request is IListing listing)
+        {
+            if (ClientCursors.Open(listing, _ring) is not { } opened)
+            {
+                _port.Reply(client, ListingCursor.Invalid);
+                return;
+            }
+
+            request = opened;
+        }
+
         var permit = default(AdmissionPermit);
         var failure = _entry.Validate(request, _ring) ?? _writers.Validate(request, _ring!);
         if (!isAdmitted) failure ??= _entry.Admit(request, ref permit);

@@ -55,12 +55,17 @@ public sealed class HttpKeyTests(SharedCluster shared)
     }
 
     [Fact]
-    public async Task Plus_in_a_query_should_be_a_plus()
+    public async Task Plus_should_be_a_space_in_a_query_but_not_in_a_path()
     {
-        await Http.PutAsync("/kv?key=a+b&value=c+d%20e");
-        var get = await Http.GetAsync("/kv/a+b");
+        var put = await Http.PutAsync("/kv?key=plus/a+b%2Bc&value=1+%2B+1");
+        var get = await Http.GetAsync("/kv/plus/a%20b+c");
 
-        Assert.Equal("c+d e", get.Json.GetProperty("value").GetString());
+        Assert.Null(put.Header("X-AkkaKv-Warning"));
+        Assert.Equal("1 + 1", get.Json.GetProperty("value").GetString());
+        Assert.Equal("plus/a b+c", (await Http.GetAsync("/kv?prefix=plus/a+b")).Json.GetProperty("key").GetString());
+        Assert.Contains("plus/a b", (await Http.GetAsync("/cluster/explain?key=plus/a+b")).Text, StringComparison.Ordinal);
+        await Http.DeleteAsync("/kv?key=plus/a+b%2Bc");
+        Assert.Equal(HttpStatusCode.NotFound, (await Http.GetAsync("/kv/plus/a%20b+c")).Status);
     }
 
     [Fact]

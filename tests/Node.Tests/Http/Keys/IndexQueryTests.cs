@@ -35,7 +35,7 @@ public sealed class IndexQueryTests(IndexQueryTests.IndexedNode node) : IClassFi
         Assert.Equal("3", await FindAsync("equals=%229%22"));
         Assert.Equal("4", await FindAsync("equals=true"));
         Assert.Equal("5", await FindAsync("equals="));
-        Assert.Equal("6", await FindAsync("equals=a%20b+"));
+        Assert.Equal("6", await FindAsync("equals=a+b%2B"));
         Assert.Equal("7 1 2 0 7", await FindAsync("from=-1&limit=2&r=all"));
         Assert.Equal("7 1 2", await FindAsync("until=10&incomplete=true"));
         Assert.Equal("4 7 1 2 0 7 5 3 6", await FindAsync("limit=4"));
@@ -44,7 +44,10 @@ public sealed class IndexQueryTests(IndexQueryTests.IndexedNode node) : IClassFi
         Assert.Equal((await Http.GetAsync("/kv?order=key&prefix=http/0")).Text, full.Text);
         Assert.Null(full.Header("X-AkkaKv-Incomplete"));
         Assert.False((await Http.GetAsync("/kv?index=http&equals=10&values=false")).Json.TryGetProperty("value", out _));
-        Assert.Contains("%20", (await Http.GetAsync("/kv?index=http&equals=a+b")).Header("X-AkkaKv-Warning"), StringComparison.Ordinal);
+
+        var cursor = (await Http.GetAsync("/kv?index=http&from=1&limit=1")).Header("X-AkkaKv-Cursor");
+        foreach (var other in new[] { "index=http", "index=http&from=2", "index=http&until=1", "index=http&equals=1", "index=pages&from=1" })
+            Assert.Equal(ListingCursor.Invalid.Message, (await Http.GetAsync($"/kv?{other}&cursor={cursor}")).Message);
     }
 
     [Theory]
@@ -59,6 +62,7 @@ public sealed class IndexQueryTests(IndexQueryTests.IndexedNode node) : IClassFi
     [InlineData("index=http&from=1&until=a", "The bounds of a range")]
     [InlineData("index=http&equals=%FF", "equals is not valid UTF-8")]
     [InlineData("index=http&cursor=k.YQ", "cursor is malformed")]
+    [InlineData("index=http&cursor=i.YQ", "The cursor is invalid")]
     [InlineData("cursor=i.YQ", "cursor is malformed")]
     [InlineData("index=http&r=2", "the replication factor is 1")]
     public async Task Invalid_query_should_be_rejected(string query, string message)
@@ -129,6 +133,9 @@ public sealed class IndexQueryTests(IndexQueryTests.IndexedNode node) : IClassFi
             var second = kv.QueryRangeAsync<string>("pages", null, 5, new() { Limit = 3, Cursor = first.NextCursor });
             Assert.Equal(numbered[3..5], await KeysAsync(second));
             Assert.True(second is { NextCursor.IsEmpty: true, IsIncomplete: false });
+            var other = kv.QueryRangeAsync<string>("pages", null, 6, new() { Cursor = first.NextCursor });
+            Assert.Equal(ListingCursor.Invalid, (await Assert.ThrowsAnyAsync<AkkaKvRequestException>(() => other.ToListAsync().AsTask())).Failure);
+            Assert.Equal(ListingCursor.Invalid, await kv.SendAsync(new QueryIndex("pages") { Cursor = "garbage, not a cursor"u8.ToArray() }));
 
             var bare = Assert.IsType<KeyPage>(await kv.SendAsync(new QueryIndex("pages") { EqualTo = 7, OmitsValues = true }));
             Assert.True(Assert.Single(bare.Rows).Row.Value.IsEmpty);

@@ -22,6 +22,7 @@ public sealed class ListingEndpointTests(SharedCluster shared)
         Assert.Equal(keys, await KeysAsync("order=key&prefix=ordered/&limit=7"));
         Assert.Equal(["ordered/28", "ordered/29", "ordered/31"], await KeysAsync("from=ordered/28&until=ordered/32&limit=2&r=all"));
         Assert.Equal(["ordered/48", "ordered/49"], await KeysAsync("prefix=ordered/4&from=ordered/48"));
+        Assert.Equal(["ordered/49"], await KeysAsync("prefix=ordered/&from=ordered/49&until=ordered0"));
         Assert.Empty(await KeysAsync("from=ordered/32&until=ordered/28"));
     }
 
@@ -54,6 +55,11 @@ public sealed class ListingEndpointTests(SharedCluster shared)
     [InlineData("order=token&cursor=k.YQ", "This cursor requires order=key")]
     [InlineData("order=key&cursor=AAAAAAAAAAA", "cursor is malformed")]
     [InlineData("cursor=k.!", "cursor is malformed")]
+    [InlineData("cursor=k.", "cursor is malformed")]
+    [InlineData("cursor=k.YQ", "The cursor is invalid")]
+    [InlineData("cursor=AAAAAAAAAAAAAAAAAAAAAAAA", "The cursor is invalid")]
+    [InlineData("prefix=q/&from=1490", "The lower bound of the listing does not begin with its prefix")]
+    [InlineData("prefix=q/&until=z", "The upper bound of the listing does not begin with its prefix")]
     [InlineData("r=4", "the replication factor is 3")]
     public async Task Invalid_listing_should_be_rejected(string query, string message)
     {
@@ -61,6 +67,41 @@ public sealed class ListingEndpointTests(SharedCluster shared)
 
         Assert.Equal(HttpStatusCode.BadRequest, response.Status);
         Assert.Contains(message, response.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("prefix=bound/", "prefix=bound")]
+    [InlineData("prefix=bound/", "order=key&prefix=bound/")]
+    [InlineData("order=key&prefix=bound/", "order=key&prefix=bound")]
+    [InlineData("order=key&prefix=bound/", "prefix=bound/&from=bound/1")]
+    [InlineData("prefix=bound/&until=bound/9", "prefix=bound/&until=bound/8")]
+    public async Task Cursor_should_be_rejected_by_another_listing(string query, string other)
+    {
+        for (var number = 0; number < 3; number++) await Http.PutAsync($"/kv/bound/{number}", "v");
+        var cursor = (await Http.GetAsync($"/kv?{query}&limit=1")).Header("X-AkkaKv-Cursor");
+
+        Assert.Equal(HttpStatusCode.OK, (await Http.GetAsync($"/kv?{query}&limit=2&values=false&cursor={cursor}")).Status);
+        Assert.Equal(HttpStatusCode.BadRequest, (await Http.GetAsync($"/kv?{other}&cursor={cursor}")).Status);
+    }
+
+    [Fact]
+    public async Task Clients_should_fail_for_a_bound_outside_the_prefix_or_the_cursor_of_another_scan()
+    {
+        await using var real = AkkaKvCluster.Connect(new AkkaKvOptions { Endpoints = [Http.Address.Authority], Timeout = Eventually.Limit });
+        await using var memory = new InMemoryAkkaKv();
+        foreach (var kv in new[] { real, memory })
+        {
+            for (var number = 0; number < 3; number++) await kv.PutAsync($"checked/{number}", number);
+            foreach (var options in new AkkaKvListOptions[] { new() { From = "1" }, new() { After = "1" }, new() { Until = "1" } })
+                await Assert.ThrowsAnyAsync<AkkaKvRequestException>(() => kv.ListKeysAsync("checked/", options).ToListAsync().AsTask());
+            Assert.Equal(3, await kv.ListKeysAsync("checked/", new AkkaKvListOptions { After = "" }).CountAsync());
+
+            var scan = new Scan { Prefix = "checked/"u8.ToArray(), Limit = 1 };
+            var cursor = Assert.IsType<ScanPage>(await kv.SendAsync(scan)).Cursor;
+            Assert.IsType<ScanPage>(await kv.SendAsync(scan with { Cursor = cursor }));
+            Assert.Equal(ListingCursor.Invalid, await kv.SendAsync(new Scan { Cursor = cursor }));
+            Assert.Equal(ListingCursor.Invalid, await kv.SendAsync(scan with { Cursor = cursor[..^1] }));
+        }
     }
 
     [Fact]

@@ -161,10 +161,13 @@ public sealed class AccessGateTests : IAsyncLifetime, IAsyncDisposable
             .Where(key => ring.PartitionOf(Token.Of(key)) == 0).Take(7);
         foreach (var key in others) await Http.PutAsync(KvHttp.InQuery(key), new byte[1024 * 1024], Root);
 
-        var page = (ScanPage)(await BatchRepliesAsync(new Scan { Prefix = "app/"u8.ToArray(), Cursor = RowKey.First(default) }))[0];
-        Assert.Equal((0, RowKey.TokenBytes + 1), (ring.PartitionOf(RowKey.TokenOf(page.Cursor.Span)), page.Cursor.Length));
-        var forged = await Http.GetAsync($"/kv?order=key&prefix=app/&cursor=k.{Base64Url.EncodeToString("other/"u8)}", App);
-        Assert.Equal((HttpStatusCode.OK, "", null), (forged.Status, forged.Text, forged.Header("X-AkkaKv-Cursor")));
+        var scan = new Scan { Prefix = "app/"u8.ToArray() };
+        var page = (ScanPage)(await BatchRepliesAsync(scan with { Cursor = ListingCursor.Of(scan, RowKey.First(default)) }))[0];
+        Assert.True(ListingCursor.TryRead(scan, page.Cursor, out var position));
+        Assert.Equal((0, RowKey.TokenBytes + 1), (ring.PartitionOf(RowKey.TokenOf(position.Span)), position.Length));
+        var outside = ListingCursor.Of(new ListKeys("app/"), "other/"u8.ToArray());
+        var forged = await Http.GetAsync($"/kv?order=key&prefix=app/&cursor=k.{Base64Url.EncodeToString(outside.Span)}", App);
+        Assert.Equal(HttpStatusCode.BadRequest, forged.Status);
     }
 
     [Fact]
