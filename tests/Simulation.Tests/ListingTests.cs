@@ -15,6 +15,18 @@ public sealed class ListingTests(ITestOutputHelper output)
         "promised and listed", "listed during a move", "listed with a node down", "listing failed: NotEnoughReplicas", "listed at rest");
 
     [Fact]
+    [Trait("Category", "Slow")]
+    public void Every_listing_scan_and_query_should_include_the_sloppy_writes_of_a_partition() => Seeds.Run(
+        output, "listing", 12, (seed, trace) => HealedPartitionRun.Run(seed, trace: trace),
+        "write on one owner", "write on no owner", "listed before the hints were delivered", "listing failed", "listed with a node down");
+
+    [Theory]
+    [InlineData(nameof(PlantedBug.ListingIgnoresHints))]
+    [InlineData(nameof(PlantedBug.ListingIgnoresUnreachableMembers))]
+    public void Clients_should_find(string bug) =>
+        Seeds.Find(output, bug, (1, 200), seed => HealedPartitionRun.Run(seed, Enum.Parse<PlantedBug>(bug)));
+
+    [Fact]
     public void Ring_changes_alone_should_not_make_a_listing_time_out()
     {
         for (var seed = 1; seed <= 12; seed++)

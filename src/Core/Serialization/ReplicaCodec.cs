@@ -52,7 +52,8 @@ internal static class ReplicaCodec
         Lost = { page.Lost.Select(lost => new Wire.LostTokens { First = lost.First.Value, Last = lost.Last.Value }) },
         Unsorted = { page.Unsorted.Select(Wrap) },
         HasTooManyUnsorted = page.HasTooManyUnsorted,
-        IsBehind = page.IsBehind,
+        IsBehind = page.Hints is { AwaitedFromFallbacks.Partitions.IsEmpty: false },
+        Hints = ToWire(page.Hints),
     };
 
     public static ReplicaKeys FromWire(Wire.ReplicaKeys wire) => new([.. wire.Keys.Select(key => key.Memory)], wire.IsEnd)
@@ -60,7 +61,7 @@ internal static class ReplicaCodec
         Lost = [.. wire.Lost.Select(lost => new LostTokens(new Token(lost.First), new Token(lost.Last)))],
         Unsorted = [.. wire.Unsorted.Select(key => key.Memory)],
         HasTooManyUnsorted = wire.HasTooManyUnsorted,
-        IsBehind = wire.IsBehind,
+        Hints = FromWire(wire.Hints) ?? (wire.IsBehind ? HintStatus.BehindEverywhere : null),
     };
 
     public static Wire.HintSettled ToWire(HintSettled settled) =>
@@ -98,6 +99,7 @@ internal static class ReplicaCodec
             PurgeNumber = rows.PurgeNumber,
             ReadTo = Wrap(rows.ReadTo),
             Floor = PurgeCodec.ToWire(rows.Floor),
+            Hints = ToWire(rows.Hints),
         };
         wire.Rows.AddRange(rows.Rows.Select(row => new Wire.ReplicaRow { RowKey = Wrap(row.RowKey), Record = Wrap(row.Record) }));
         return wire;
@@ -109,6 +111,7 @@ internal static class ReplicaCodec
             PurgeNumber = wire.PurgeNumber,
             ReadTo = wire.ReadTo.Memory,
             Floor = PurgeCodec.FromWire(wire.Floor),
+            Hints = FromWire(wire.Hints),
         };
 
     public static Wire.ReplicaRefusal ToWire(ReplicaRefusal rejection) =>
@@ -116,6 +119,18 @@ internal static class ReplicaCodec
 
     public static ReplicaRefusal FromWire(Wire.ReplicaRefusal wire) =>
         new((RefusalReason)wire.Reason, wire.Detail) { PurgeNumber = wire.PurgeNumber };
+
+    private static Wire.HintStatus? ToWire(HintStatus? status) => status is null ? null : new()
+    {
+        Awaited = ToWire(status.Awaited),
+        AwaitedFromFallbacks = ToWire(status.AwaitedFromFallbacks),
+        Unheard = { status.Unheard.Select(member => member.Value) },
+    };
+
+    private static HintStatus? FromWire(Wire.HintStatus? wire) => wire is null ? null : new(
+        FromWire(wire.Awaited ?? new Wire.HintReport()),
+        FromWire(wire.AwaitedFromFallbacks ?? new Wire.HintReport()),
+        [.. wire.Unheard.Select(member => new ReplicaId(member))]);
 
     private static ByteString Wrap(ReadOnlyMemory<byte> bytes) => UnsafeByteOperations.UnsafeWrap(bytes);
 }

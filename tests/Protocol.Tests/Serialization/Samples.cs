@@ -243,6 +243,10 @@ internal static class Samples
         ["replica-scan-prefix-v1"] = new ReplicaScan(Bytes("from"), Bytes("until"), 100, 65536) { KeyPrefix = Bytes("user:"), OmitsValues = true },
         ["replica-key-scan-v1"] = new ReplicaKeyScan(Bytes("from"), Bytes("until"), 100, 65536),
         ["replica-keys-v1"] = new ReplicaKeys([Bytes("a"), Bytes("b")], IsEnd: true) { Lost = [new LostTokens(new Token(1), new Token(2))] },
+        ["replica-keys-hints-v1"] = new ReplicaKeys([], IsEnd: true)
+        {
+            Hints = new HintStatus(new HintReport(new byte[] { 3 }, 8), new HintReport(new byte[] { 1 }, 8), [new ReplicaId(7)]),
+        },
         ["change-subscribe-v1"] = new ChangeSubscribe(0x1122, 2, [new KeyFilter(Bytes("user:"), IsPrefix: true)], [new KeyFilter(Bytes("name"), IsPrefix: false)]),
         ["change-subscribed-v1"] = new ChangeSubscribed(1000),
         ["change-poll-v1"] = new ChangePoll(0x1122, 1000),

@@ -114,11 +114,17 @@ internal enum PlantedBug
     /// <summary>A repair stores a register although the replica has promised a higher ballot.</summary>
     RepairIgnoresPromises,
 
-    /// <summary>A listing advances beyond the end of an index page. This and the next bug are used by <see cref="ListingTests"/>.</summary>
+    /// <summary>A listing advances beyond the end of an index page. This and the next three bugs are used by <see cref="ListingTests"/>.</summary>
     ListingPassesShortPage,
 
     /// <summary>A listing takes its candidates from the coordinator's own index instead of from a quorum.</summary>
     OwnIndexSpeaksForAll,
+
+    /// <summary>Owners that await hints from fallback nodes form the quorum of a listing.</summary>
+    ListingIgnoresHints,
+
+    /// <summary>An owner assumes that the members that it cannot reach hold no hints for it.</summary>
+    ListingIgnoresUnreachableMembers,
 
     /// <summary>A restarted node uses a key index that ends before the commit log begins. Covered by <see cref="KeyIndexBugTests"/>.</summary>
     KeyIndexGapIgnored,

@@ -39,6 +39,18 @@ public sealed class QueryScenarios
     }
 
     [Fact]
+    public void Member_that_has_yet_to_report_its_hints_should_not_fail_a_query()
+    {
+        Start(nodes: 5);
+        var owners = _simulation.OwnersOf("key");
+        Put(owners[0], "key");
+        var fallback = _simulation.Nodes.Except(owners).First();
+        foreach (var owner in owners) owner.CatchUp.Opened(fallback.Id);
+
+        Assert.Equal(["key"], KeysOf(Ask(owners[0], Query)));
+    }
+
+    [Fact]
     public void Query_without_a_quorum_should_fail_at_once_or_return_what_is_reachable()
     {
         Start(nodes: 5);

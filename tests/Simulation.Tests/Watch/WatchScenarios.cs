@@ -38,6 +38,23 @@ public sealed class WatchScenarios
     }
 
     [Fact]
+    public void First_listing_should_include_a_write_whose_hints_have_not_been_delivered()
+    {
+        _cluster = Start(WatchShape.Default.Settings, nodes: 5);
+        var owners = _cluster.OwnersOf("w/key");
+        Crash(owners[0]);
+        Crash(owners[1]);
+        Write(new Put("w/key", "1"), at: owners[2]);
+        _cluster.HandsOver = false;
+        owners[0].Start();
+        owners[1].Start();
+        _cluster.DetectFailures();
+        _cluster.Wait(200);
+
+        Assert.Equal("1", Watch(owners[0], Prefix).Values["w/key"]);
+    }
+
+    [Fact]
     public void Idle_watchers_should_share_one_poll_for_each_member()
     {
         var watchers = Enumerable.Range(0, 2_000).Select(number => Connect(A, new WatchKeys($"key{number}"))).ToList();

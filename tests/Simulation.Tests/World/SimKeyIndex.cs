@@ -121,7 +121,7 @@ internal sealed class SimKeyIndex(SimNode node)
         _entries.IsFailing = false;
         var steps = scan.Index == KeyChange.KeyOrder || CompletesFields || _random.Next(2) == 0 ? int.MaxValue : 1;
         while (steps-- > 0 && _index.Maintain() == MaintenanceResult.Worked) Simulation.Checker.Cover("key index step");
-        var reply = new KeyScan([_index], [], scan) { IsBehind = node.CatchUp.LacksFrom(node.IsReachable) }.Read();
+        var reply = new KeyScan([_index], [], scan) { Hints = node.HintStatusOf(TokenRange.All) }.Read();
         return Simulation.Bug == PlantedBug.UnsortedKeysIgnored && reply is ReplicaKeys page ? page with { Unsorted = [] } : reply;
     }
 

@@ -320,6 +320,14 @@ internal sealed class SimNode : ICoordinatorPort
         if (Clocks.NeedsRoundTrip(from.Id)) Clocks.Observe(from.Id, from.Clocks.PhysicalMilliseconds, Monotonic.Milliseconds(Time));
     }
 
+    /// <inheritdoc cref="CatchUp.StatusOf"/>
+    public HintStatus? HintStatusOf(TokenRange tokens) => (CatchUp.StatusOf(tokens, Ring, Id, IsReachable), Simulation.Bug) switch
+    {
+        ({ } status, PlantedBug.ListingIgnoresHints) => status with { AwaitedFromFallbacks = CatchUp.ReportOf([], 1) },
+        ({ } status, PlantedBug.ListingIgnoresUnreachableMembers) => status with { Unheard = [] },
+        var (status, _) => status,
+    };
+
     /// <summary>Performs the lane handshake in both directions.</summary>
     private void Greet(SimNode other)
     {

@@ -250,8 +250,12 @@ internal class SimStorage : IStorePort, IStoreObserver
         return true;
     }
 
-    void IStorePort.Scan(object caller, ulong number, ReplicaScan scan) =>
-        ((IStorePort)this).Respond(caller, new WorkResponse(number, StoreScan.Page([Engine], scan)));
+    void IStorePort.Scan(object caller, ulong number, ReplicaScan scan)
+    {
+        var first = RowKey.TokenAt(scan.From.Span);
+        var page = StoreScan.Page([Engine], scan) with { Hints = Node.HintStatusOf(new TokenRange(first, first)) };
+        ((IStorePort)this).Respond(caller, new WorkResponse(number, page));
+    }
 
     void IStorePort.ScanKeys(object caller, ulong number, ReplicaKeyScan scan) =>
         ((IStorePort)this).Respond(caller, new WorkResponse(number, Node.Disk.Keys!.Read(scan)));

@@ -42,8 +42,8 @@ internal sealed record ReplicaKeys(ImmutableArray<ReadOnlyMemory<byte>> Keys, bo
     /// <summary>True if <see cref="Unsorted"/> is empty because those keys exceed the limits of a page.</summary>
     public bool HasTooManyUnsorted { get; init; }
 
-    /// <summary>For a field index, true if other nodes may hold hints for this one.</summary>
-    public bool IsBehind { get; init; }
+    /// <summary>Null if no member of the node's data center can hold hints for it.</summary>
+    public HintStatus? Hints { get; init; }
 }
 
 /// <summary>An inclusive range of tokens for which a <see cref="ReplicaKeys"/> page may be incomplete.</summary>

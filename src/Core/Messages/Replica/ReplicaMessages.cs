@@ -212,6 +212,9 @@ public sealed record ReplicaRows(ImmutableArray<ReplicaRow> Rows, bool IsEnd) : 
 
     /// <summary>The summary of the partition's purged strong keys, for a node that is becoming an owner.</summary>
     internal RegisterFloor Floor { get; init; }
+
+    /// <inheritdoc cref="ReplicaKeys.Hints"/>
+    internal HintStatus? Hints { get; init; }
 }
 
 /// <summary>Why a replica rejects a request. The numeric values are part of the wire format.</summary>

@@ -251,12 +251,14 @@ internal sealed class StorageActor : ActorBase, IStorePort
         var first = RowKey.TokenAt(scan.From.Span);
         _purges.AdoptIfPossible(first, scan.PurgeNumber);
         var purge = _purges.NumberOf(first);
-        return StoreScan.Page(_stores, scan) with { PurgeNumber = purge };
+        // Likewise, a hint that is delivered during the scan must still count as awaited.
+        var hints = _replica.Gate?.HintStatusOf(new TokenRange(first, first));
+        return StoreScan.Page(_stores, scan) with { PurgeNumber = purge, Hints = hints };
     });
 
     void IStorePort.ScanKeys(object caller, ulong number, ReplicaKeyScan scan)
     {
-        var keys = new KeyScan(_keyIndexes, _replica.Gate?.Lost ?? [], scan) { IsBehind = _replica.Gate?.IsBehind() == true };
+        var keys = new KeyScan(_keyIndexes, _replica.Gate?.Lost ?? [], scan) { Hints = _replica.Gate?.HintStatusOf(TokenRange.All) };
         RunScan((IActorRef)caller, number, keys.Read);
     }
 

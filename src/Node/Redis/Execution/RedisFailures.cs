@@ -46,6 +46,7 @@ internal static class RedisFailures
         NotEnoughReplicas { IsOutage: true } few => RespValue.Unavailable(
             $"NOREPLICAS Not enough replicas: {few.Required} required, {few.Reachable} reachable. {few.Outage} Nothing was changed. "
             + "Run `akkakv status` to check the nodes."),
+        NotEnoughReplicas behind when behind == HintCoverage.Failure => RespValue.Unavailable($"TRYAGAIN {behind.Message}"),
         NotEnoughReplicas few => RespValue.Unavailable(
             $"NOREPLICAS Not enough replicas: {few.Required} required, {few.Reachable} reachable. Nothing was changed. "
             + "Use another node, or run `akkakv status` to check the nodes."),

@@ -15,8 +15,8 @@ internal sealed class ReplicaGate(IdentityCheck identity, ImmutableArray<LostRan
     /// <summary>Returns the node's ring, which determines the strong keys.</summary>
     public Func<Ring?> Ring { get; set; } = () => null;
 
-    /// <summary>Returns true if reachable members may hold hints for this node.</summary>
-    public Func<bool> IsBehind { get; set; } = () => false;
+    /// <inheritdoc cref="CatchUp.StatusOf"/>
+    public Func<TokenRange, HintStatus?> HintStatusOf { get; set; } = _ => null;
 
     /// <summary>Returns <see cref="NodeDisk.MetadataFailure"/>. While there is one, only reads may proceed.</summary>
     public Func<string?> MetadataFailure { get; init; } = () => null;

@@ -17,8 +17,8 @@ internal sealed class KeyScan(ImmutableArray<KeyIndex> indexes, IEnumerable<Lost
     private readonly TokenSet _lost = TokenSet.Of(lost.Where(range => !range.IsFetched)
         .Select(range => TokenSet.RangeOfRows(range.From.Span, range.Until.Span)).OfType<TokenRange>());
 
-    /// <summary>True if other nodes may hold hints for this one.</summary>
-    public bool IsBehind { get; init; }
+    /// <inheritdoc cref="ReplicaKeys.Hints"/>
+    public HintStatus? Hints { get; init; }
 
     /// <summary>Reads the page, or explains why it cannot. Reads from disk on the calling thread.</summary>
     public ReplicaReply Read()
@@ -44,7 +44,7 @@ internal sealed class KeyScan(ImmutableArray<KeyIndex> indexes, IEnumerable<Lost
             Lost = [.. _lost.Ranges.Select(range => new LostTokens(range.First, range.Last))],
             Unsorted = unsorted is { IsEnd: true } ? [.. unsorted.Keys.Select(IndexEntry.KeyOf)] : [],
             HasTooManyUnsorted = unsorted is { IsEnd: false },
-            IsBehind = IsBehind && unknown is not null,
+            Hints = Hints,
         };
     }
 

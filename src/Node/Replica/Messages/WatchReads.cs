@@ -40,9 +40,10 @@ internal sealed record ListCandidates(ReadOnlyMemory<byte> Prefix, ReadOnlyMemor
 }
 
 /// <summary>A page of keys in byte order. Some may be deleted or expired.</summary>
-/// <param name="Keys">The keys.</param>
+/// <param name="Keys">The keys, each with the owners that a read must include because others may lack its writes.</param>
 /// <param name="Next">The start of the next page; empty if this is the last.</param>
-internal sealed record CandidatePage(IReadOnlyList<ReadOnlyMemory<byte>> Keys, ReadOnlyMemory<byte> Next) : ClientReply;
+internal sealed record CandidatePage(
+    IReadOnlyList<(ReadOnlyMemory<byte> Key, ImmutableArray<ReplicaId> Sources)> Keys, ReadOnlyMemory<byte> Next) : ClientReply;
 
 /// <summary>Reads a page of the local change log's rows. The response is <see cref="ExportedChanges"/>.</summary>
 /// <param name="From">The first row key; empty for the first page.</param>

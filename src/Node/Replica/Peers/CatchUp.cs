@@ -53,6 +53,35 @@ internal sealed class CatchUp(bool isRestart)
     public bool LacksFrom(Func<ReplicaId, bool> isReachable) =>
         Array.Exists(_outstanding, report => isReachable(report.Key));
 
+    /// <summary>Tells a listing which writes of a range this node may lack. Returns null if it has all those of its data center.</summary>
+    public HintStatus? StatusOf(TokenRange tokens, Ring ring, ReplicaId self, Func<ReplicaId, bool> isReachable)
+    {
+        var dataCenter = ring.DataCenterOf(self);
+        var outstanding = Array.FindAll(_outstanding, report => IsNeighbor(report.Key));
+        var unreachable = ring.Members.Select(member => member.ReplicaId).Where(member => IsNeighbor(member) && !isReachable(member));
+        var unreported = outstanding.Where(report => report.Value is null).Select(report => report.Key);
+        ImmutableArray<ReplicaId> unheard = [.. unreachable.Union(unreported)];
+        var reports = Array.FindAll(outstanding, report => !unheard.Contains(report.Key));
+        List<int> awaited = [];
+        List<int> awaitedFromFallbacks = [];
+        var last = ring.PartitionOf(tokens.Last);
+        for (var partition = ring.PartitionOf(tokens.First); reports.Length > 0 && partition <= last; partition++)
+        {
+            if (!ring.WriteOwnerIdsOf(partition).Contains(self)) continue;
+            var range = ring.RangeOf(partition);
+            var owners = ring.OwnerIdsOf(partition);
+            var holders = Array.FindAll(reports, report => Holds(report.Value!, range));
+            if (holders.Length > 0) awaited.Add(partition);
+            if (Array.Exists(holders, holder => !owners.Contains(holder.Key))) awaitedFromFallbacks.Add(partition);
+        }
+
+        if (awaited.Count == 0 && unheard.IsEmpty) return null;
+        var count = ring.Document.Partitions.Length;
+        return new HintStatus(ReportOf(awaited, count), ReportOf(awaitedFromFallbacks, count), unheard);
+
+        bool IsNeighbor(ReplicaId member) => member != self && ring.DataCenterOf(member) == dataCenter;
+    }
+
     /// <summary>Sets the other members after a ring change.</summary>
     public void Use(IEnumerable<ReplicaId> others)
     {
@@ -106,11 +135,22 @@ internal sealed class CatchUp(bool isRestart)
 
     private static bool HoldsAny(HintReport report) => report.Partitions.Span.ContainsAnyExcept((byte)0);
 
-    private static bool Holds(HintReport report, Token token)
+    private static bool Holds(HintReport report, Token token) => Holds(report, new TokenRange(token, token));
+
+    /// <summary>True if a report names a partition that overlaps a range. The report may be from a ring with other partitions.</summary>
+    public static bool Holds(HintReport report, TokenRange tokens)
     {
         if (report.PartitionCount <= 0) return false;
-        var partition = (int)((UInt128)token.Value * (uint)report.PartitionCount >> 64);
-        return partition / 8 < report.Partitions.Length && (report.Partitions.Span[partition / 8] >> (partition % 8) & 1) != 0;
+        var bits = report.Partitions.Span;
+        var last = Math.Min(PartitionOf(tokens.Last), (8 * bits.Length) - 1);
+        for (var partition = PartitionOf(tokens.First); partition <= last; partition++)
+        {
+            if ((bits[partition / 8] >> (partition % 8) & 1) != 0) return true;
+        }
+
+        return false;
+
+        int PartitionOf(Token token) => (int)((UInt128)token.Value * (uint)report.PartitionCount >> 64);
     }
 
     /// <summary>Builds the report for a member that has hints in the given partitions.</summary>

@@ -129,6 +129,10 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerProgress
 
     public bool IsCatchingUp(Token token) => CatchUp.IsBehind(token, this, disk.Directory.Purges);
 
+    /// <inheritdoc cref="CatchUp.StatusOf"/>
+    public HintStatus? HintStatusOf(TokenRange tokens) =>
+        context.Ring is { } ring ? CatchUp.StatusOf(tokens, ring, context.Self, IsReachable) : null;
+
     public bool Supports(ReplicaId member, NodeFeature feature) => Features.Knows(member, feature);
 
     public bool AllSupport(NodeFeature feature) => Features.AllKnow(feature);

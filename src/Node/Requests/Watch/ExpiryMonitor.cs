@@ -70,7 +70,7 @@ internal sealed class ExpiryMonitor(WatchContext context)
         foreach (var key in topic.Expiries.DueAt(wallTime).Take(KeysAtOnce))
         {
             progress.Reads++;
-            context.Resolver.Read(key, [], (resolved, _) =>
+            context.Resolver.Read(key, logged: [], sources: [], (resolved, _) =>
             {
                 if (resolved is null || resolved.NextExpiry <= wallTime) progress.ReadAfter = Environment.Now + RetryMilliseconds;
                 if (--progress.Reads == 0) Update(topic);

@@ -70,10 +70,13 @@ internal sealed class KeyResolver(WatchEnvironment environment, WatchScheduler s
     /// <summary>Reads a key once. The read begins after this call.</summary>
     /// <param name="key">The key.</param>
     /// <param name="logged">The records that members have logged, at most one for each. The result includes them.</param>
+    /// <param name="sources">Further nodes to read.</param>
     /// <param name="then">Receives the result or the failure.</param>
-    public void Read(ReadOnlyMemory<byte> key, List<ChangeReport> logged, Action<ResolvedKey?, RequestFailure?> then)
+    public void Read(
+        ReadOnlyMemory<byte> key, List<ChangeReport> logged, ImmutableArray<ReplicaId> sources, Action<ResolvedKey?, RequestFailure?> then)
     {
         var pending = PendingOf(key);
+        pending.Sources.AddRange(sources);
         if (!IsAgreed(key, logged)) pending.Sources.AddRange(logged.Select(entry => entry.Source));
         pending.Callers.Add(then);
         Schedule(pending);

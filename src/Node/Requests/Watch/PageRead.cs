@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -21,6 +22,9 @@ internal sealed class PageRead(WatchContext context, WatchTopic topic, PageQuery
 
     /// <summary>Except for a replay, the position of each candidate in the index.</summary>
     private readonly List<ReadOnlyMemory<byte>> _positions = [];
+
+    /// <summary>The owners that the read of a listed key must include. Most keys have no entry.</summary>
+    private readonly Dictionary<ReadOnlyMemory<byte>, ImmutableArray<ReplicaId>> _sources = new(KeyComparer.Instance);
 
     /// <summary>Except for a replay, the first position that the candidates do not cover; empty if they reach the end.</summary>
     private ReadOnlyMemory<byte> _next;
@@ -74,12 +78,16 @@ internal sealed class PageRead(WatchContext context, WatchTopic topic, PageQuery
 
     private void AddKeys(CandidatePage page)
     {
-        foreach (var key in page.Keys.Where(key => query.Part.Contains(key.Span))) Add(key, position: key);
+        foreach (var (key, sources) in page.Keys.Where(listed => query.Part.Contains(listed.Key.Span)))
+        {
+            Add(key, position: key);
+            if (!sources.IsEmpty) _sources[key] = sources;
+        }
     }
 
     private void AddDue(Expirations period, CandidatePage page)
     {
-        foreach (var entry in page.Keys)
+        foreach (var (entry, _) in page.Keys)
         {
             var key = IndexEntry.KeyOf(entry);
             if (!key.Span.StartsWith(topic.Filter.Key.Span) || !query.Part.Contains(key.Span) || !topic.IsWatched(key.Span)) continue;
@@ -137,8 +145,10 @@ internal sealed class PageRead(WatchContext context, WatchTopic topic, PageQuery
         {
             var index = _started++;
             var (key, entries) = _candidates.GetAt(index);
-            context.Resolver.Read(key, entries, (resolved, error) =>
+            var sources = _sources.GetValueOrDefault(key, []);
+            context.Resolver.Read(key, entries, sources, (resolved, error) =>
             {
+                if (resolved is { Exists: false } && resolved.Unread.Any(sources.Contains)) error = HintCoverage.Failure;
                 _results.Add(index, (resolved, error));
                 if (!_isDone) Advance();
             });

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.IO.Hashing;
 using System.Text;
 using AkkaKv.Protocol;
@@ -20,6 +21,7 @@ internal sealed class ResolvedKey
     public ResolvedKey(ReadOnlyMemory<byte> key, AgreedState state, long startedAt)
     {
         (Key, StartedAt, ExpiredAt, Bytes) = (key, startedAt, state.ExpiredAt, OverheadBytes + key.Length);
+        Unread = state.Unread;
         if (state.Row is not { } row) return;
         // A value is a slice of a network frame, which a buffered event must not keep alive.
         _row = row with { Versions = [.. row.Versions.Select(version => version with { Value = version.Value.ToArray() })] };
@@ -38,6 +40,9 @@ internal sealed class ResolvedKey
     public long StartedAt { get; }
 
     public bool Exists => _row is not null;
+
+    /// <inheritdoc cref="AgreedState.Unread"/>
+    public ImmutableArray<ReplicaId> Unread { get; }
 
     /// <summary>Identifies what a watcher sees of the key; 0 if it has no value.</summary>
     public ulong Fingerprint { get; }

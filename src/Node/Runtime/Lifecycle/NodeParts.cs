@@ -49,7 +49,7 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
         disk.Directory.Purges.PartitionAround = context.PartitionAround;
         disk.Directory.Purges.IsFormerMember = replica => Pruning.IsFormerMember(context.Ring, replica);
         disk.Gate.Ring = () => context.Ring;
-        disk.Gate.IsBehind = () => Peers.CatchUp.LacksFrom(Peers.IsReachable);
+        disk.Gate.HintStatusOf = Peers.HintStatusOf;
         disk.KeyIndexBuildShare = () => Background.ShareOf(WorkClass.Recovery);
         NodeGauges.Show(this);
     }

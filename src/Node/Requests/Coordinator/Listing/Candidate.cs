@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
@@ -9,6 +10,9 @@ internal readonly record struct Candidate(ReadOnlyMemory<byte> Key, ReadOnlyMemo
 {
     /// <summary>The owners whose indexes have the entry, one of which should be read; null if any quorum will do.</summary>
     public List<ReplicaId>? ListedBy { get; init; }
+
+    /// <summary>The owners that must all be read, because any of them may be the only one with some write; usually empty.</summary>
+    public ImmutableArray<ReplicaId> Sources { get; init; } = [];
 }
 
 /// <summary>The candidates that one round of a listing reads.</summary>
@@ -21,9 +25,6 @@ internal sealed record CandidateRound(IReadOnlyList<Candidate> Candidates, ReadO
 /// <param name="OnProgress">Called when a read has ended outside of the operation's own events.</param>
 internal sealed record CandidateFilter(Func<Candidate, Found, Found?> Select, Action OnProgress)
 {
-    /// <summary>True if a quorum does not suffice without an owner that has listed the candidate.</summary>
-    public bool RequiresLister { get; init; }
-
     /// <summary>Called for a candidate that is resolved without its quorum; null to fail instead.</summary>
     public Action? OnIncomplete { get; init; }
 }

@@ -24,6 +24,8 @@ internal sealed class CandidateOperation(Coordinator coordinator, ulong ticket, 
         {
             ExpiredSince = request.ExpiredSince,
             Field = request.Index,
+            // A search for expired values can do without a key, because the delivery of its hint is reported as a change.
+            ChecksHints = request is { Index: null, ExpiredSince: null } && HintCoverage.IsNeededFor(Ring, request.Prefix),
         };
         var range = new KeyBounds(request.From, default);
         _index.Begin(request.Index is null ? KeyBounds.OfPrefix(request.Prefix).Intersect(range) : range, request.WantedKeys);
@@ -35,6 +37,8 @@ internal sealed class CandidateOperation(Coordinator coordinator, ulong ticket, 
         _index.OnResponse(from, reply);
         TryComplete();
     }
+
+    public override void OnTick() => TryComplete();
 
     public override ClientReply TimedOut() => _index.TimedOut();
 
@@ -52,7 +56,9 @@ internal sealed class CandidateOperation(Coordinator coordinator, ulong ticket, 
 
     private void TryComplete()
     {
-        if (_index.IsComplete) RespondAndEnd(new CandidatePage(_index.Candidates().ConvertAll(found => found.Position), Next()));
-        else if (_index.Failure is { } failure) RespondAndEnd(failure);
+        if (_index.IsDone)
+            RespondAndEnd(new CandidatePage(_index.Candidates().ConvertAll(found => (found.Position, found.Sources)), Next()));
+        else if (_index.Failure is { } failure)
+            RespondAndEnd(failure);
     }
 }

@@ -44,7 +44,10 @@ internal sealed class CandidateReads(
         public long SentAt { get; set; }
 
         /// <summary>An owner that has listed the candidate and has not responded yet; the default for none.</summary>
-        public ReplicaId Awaited { get; set; }
+        public ReplicaId Lister { get; set; }
+
+        /// <summary>The number of <see cref="Candidate.Sources"/> that have been asked and have not responded yet.</summary>
+        public int AwaitedSources { get; set; }
 
         /// <summary>The result of a read through consensus, or a failure; null if <see cref="Records"/> decide.</summary>
         public ClientReply? Outcome { get; set; }
@@ -74,7 +77,9 @@ internal sealed class CandidateReads(
     public void OnResponse(ulong number, ReplicaId from, ReplicaReply reply)
     {
         if (!_byRequest.Remove(number, out var read) || read.Step != ReadStep.Replicas) return;
-        if (read.Awaited == from) read.Awaited = default;
+        if (read.Lister == from) read.Lister = default;
+        var isSource = read.Candidate.Sources.Contains(from);
+        if (isSource) read.AwaitedSources--;
         if (reply is ReplicaRecord response)
         {
             read.Tally.Responded(from, record: default, response.PurgeNumber);
@@ -84,7 +89,7 @@ internal sealed class CandidateReads(
         else
         {
             read.Tally.Failed(from);
-            if (Filter is { RequiresLister: true } && read.Candidate.ListedBy is [var only] && only == from) OnListerFailed(read);
+            if (isSource) OnSourceFailed(read);
         }
 
         SendNext(read);
@@ -129,25 +134,24 @@ internal sealed class CandidateReads(
 
     private bool IsHopeless(KeyRead read) => read.Tally.IsExhausted && !read.Tally.IsEnough(UtcNow);
 
-    private void OnListerFailed(KeyRead read)
+    private void OnSourceFailed(KeyRead read)
     {
-        if (Filter!.OnIncomplete is { } onIncomplete)
+        if (Filter?.OnIncomplete is { } onIncomplete)
         {
             onIncomplete();
             return;
         }
 
         read.Step = ReadStep.Done;
-        read.Outcome = new NotEnoughReplicas(1, 0) { Cause = "The only replica that has a matching value cannot be read." };
+        read.Outcome = HintCoverage.Failure;
     }
 
     private void EndIfEnough(KeyRead read)
     {
         if (read.Step != ReadStep.Replicas) return;
-        var isOverdue = Filter is not { RequiresLister: true } && coordinator.Now - read.SentAt >= GraceMilliseconds;
-        if (read.Tally.IsEnough(UtcNow))
+        if (read.AwaitedSources == 0 && read.Tally.IsEnough(UtcNow))
         {
-            if (read.Awaited != default && !isOverdue) return;
+            if (read.Lister != default && coordinator.Now - read.SentAt < GraceMilliseconds) return;
             if (NeedsConsensus(read)) ReadCommitted(read);
             else read.Step = ReadStep.Done;
         }
@@ -193,10 +197,13 @@ internal sealed class CandidateReads(
         Span<ReplicaId> owners = stackalloc ReplicaId[ring.OwnersOf(partition).Length];
         ring.OwnerIdsOf(partition).CopyTo(owners);
         coordinator.Ranking.Order(ring, owners);
-        var awaited = MoveFirst(owners, candidate.ListedBy);
+        var lister = MoveFirst(owners, candidate.ListedBy);
         var requirement = ring.RequirementOf(partition, level, ring.Document.ReadQuorum, _localDataCenter);
         var tally = new ReadTally(fallbacks: () => []).Reset(owners, requirement, VersionVector.Empty);
-        var read = new KeyRead(candidate, requirement, tally) { Awaited = awaited };
+        var read = new KeyRead(candidate, requirement, tally) { Lister = lister };
+
+        // The tally asks only a quorum, plus one owner for each hedge.
+        for (var hedge = 0; hedge < owners.Length && !candidate.Sources.IsEmpty; hedge++) tally.Hedge();
         _window.Enqueue(read);
         SendNext(read);
     }
@@ -217,6 +224,7 @@ internal sealed class CandidateReads(
         foreach (var owner in read.Tally.Next(UtcNow))
         {
             read.SentAt = coordinator.Now;
+            if (read.Candidate.Sources.Contains(owner)) read.AwaitedSources++;
             var purgeNumber = coordinator.Environment.PurgeOf(Token.Of(read.Key.Span)).Number;
             _byRequest.Add(coordinator.Send(operation, owner, new ReplicaRead(read.Key) { PurgeNumber = purgeNumber }), read);
         }

@@ -48,4 +48,10 @@ internal sealed class IndexQuorums
 
     /// <summary>The positions in <see cref="Groups"/> toward which a node counts.</summary>
     public IReadOnlyList<int> GroupsOf(ReplicaId node) => _groupsOf[node];
+
+    /// <summary>True if every group in which these nodes count has a quorum of other owners.</summary>
+    public bool CanBeMetWithout(IReadOnlySet<ReplicaId> nodes) => nodes.Where(_groupsOf.ContainsKey)
+        .SelectMany(GroupsOf)
+        .Select(position => Groups[position].Group)
+        .All(group => group.Count(owner => !nodes.Contains(owner)) >= group.Required);
 }

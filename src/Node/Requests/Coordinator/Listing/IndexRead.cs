@@ -5,8 +5,9 @@ namespace AkkaKv.Node;
 
 /// <summary>Reads the first keys of a range from the key indexes of enough nodes to form a read quorum in every partition.</summary>
 /// <remarks>
-/// <para>A quorum in every partition takes most of the nodes, so all of them are asked at once. The read is complete as soon as the
-/// responses suffice, which makes hedging unnecessary: a node that is slow, down or still building its index is not waited for.</para>
+/// <para>A quorum in every partition takes most of the nodes, so all of them are asked at once, and hedging is unnecessary. The
+/// responses must also satisfy <see cref="HintCoverage"/>. An owner learns of its hints with a delay, so a read of ordinary keys waits
+/// briefly for the nodes beyond its quorum.</para>
 /// <para>Each page ends at a different key. Beyond the earliest end, some partition may lack its quorum, so the read covers the range only
 /// up to that key.</para>
 /// </remarks>
@@ -20,20 +21,24 @@ internal sealed class IndexRead
     private readonly Coordinator _coordinator;
     private readonly Operation _operation;
     private readonly IndexQuorums _quorums;
-    private readonly List<(ReplicaId Node, ReplicaKeys Page)> _pages = [];
+    private readonly HintCoverage _coverage;
+    private readonly OrderedDictionary<ReplicaId, ReplicaKeys> _pages = [];
 
     /// <summary>For each group of <see cref="_quorums"/>, the owners that have responded, and those that cannot count.</summary>
     private readonly int[] _counted;
     private readonly int[] _excluded;
-
-    /// <summary>For each group, the owners among <see cref="_counted"/> that are <see cref="ReplicaKeys.IsBehind"/>.</summary>
-    private readonly int[] _behind;
 
     /// <summary>The nodes that are running but have no usable index, each with the reason as a clause.</summary>
     private readonly Dictionary<ReplicaId, string> _withoutIndex = [];
 
     private int _groupsWithoutQuorum;
     private int _pending;
+
+    /// <summary>When the read stops waiting for the remaining nodes. The last group to reach its quorum determines it.</summary>
+    private long _graceEndsAt;
+
+    /// <summary>The verdict of <see cref="_coverage"/> on the pages so far; null until it is needed.</summary>
+    private bool? _isCovered;
 
     /// <summary>The last key that all pages cover; null if they all reach the end of the range.</summary>
     private ReadOnlyMemory<byte>? _completeTo;
@@ -43,7 +48,7 @@ internal sealed class IndexRead
         (_coordinator, _operation, _quorums) = (coordinator, operation, quorums);
         _counted = new int[quorums.Groups.Length];
         _excluded = new int[quorums.Groups.Length];
-        _behind = new int[quorums.Groups.Length];
+        _coverage = new HintCoverage(quorums.Ring, () => quorums);
         _groupsWithoutQuorum = quorums.Groups.Length;
     }
 
@@ -56,10 +61,13 @@ internal sealed class IndexRead
     /// <summary>True to read the nodes that can respond even if they form no quorum.</summary>
     public bool AllowsIncomplete { get; init; }
 
-    public bool IsComplete => _groupsWithoutQuorum == 0 && StaleGroup() is null;
+    /// <summary>True if the pages must include the writes of sloppy quorums.</summary>
+    public required bool ChecksHints { get; init; }
 
-    /// <summary>True if some of the responding nodes may lack writes that a sloppy quorum has acknowledged.</summary>
-    public bool IsAnyBehind { get; private set; }
+    public bool IsComplete => _groupsWithoutQuorum == 0 && (_isCovered ??= AreAllGroupsCovered());
+
+    /// <summary>True once the read is complete, and no longer waits for the nodes beyond its quorum.</summary>
+    public bool IsDone => (!IsWaiting || !ChecksHints || _coordinator.Now >= _graceEndsAt) && IsComplete;
 
     /// <summary>True while some node may still respond.</summary>
     public bool IsWaiting => _pending > 0;
@@ -67,7 +75,7 @@ internal sealed class IndexRead
     public bool HasPages => _pages.Count > 0;
 
     /// <inheritdoc cref="ReplicaKeys.HasTooManyUnsorted"/>
-    public bool HasTooManyUnsorted => _pages.Exists(response => response.Page.HasTooManyUnsorted);
+    public bool HasTooManyUnsorted => _pages.Values.Any(page => page.HasTooManyUnsorted);
 
     /// <summary>Set once some partition can no longer reach its quorum.</summary>
     public RequestFailure? Failure { get; private set; }
@@ -101,11 +109,7 @@ internal sealed class IndexRead
     {
         _pending--;
         Count(from, reply);
-        if (_pending > 0 || Failure is not null || StaleGroup() is not { } stale) return;
-        Failure = new NotEnoughReplicas(_quorums.Groups[stale].Group.Owners.Length, _counted[stale])
-        {
-            Cause = "The reachable replicas of a partition have yet to receive the writes that they missed.",
-        };
+        if (!IsWaiting && !IsComplete) Failure ??= HintCoverage.Failure;
     }
 
     /// <summary>The distinct entries before <see cref="Next"/>, in byte order. Some may be stale, deleted or expired.</summary>
@@ -117,20 +121,24 @@ internal sealed class IndexRead
 
     public RequestTimeout TimedOut()
     {
+        if (_groupsWithoutQuorum == 0 && !IsComplete) return new RequestTimeout(0, 1) { Cause = HintCoverage.Failure.Cause };
         var weakest = Enumerable.Range(0, _counted.Length).MaxBy(group => _quorums.Groups[group].Group.Required - _counted[group]);
         var (_, requirement, owners) = _quorums.Groups[weakest];
         return requirement.TimedOut(new GroupCount(owners, _counted[weakest]));
     }
 
-    /// <summary>A group whose responding owners are all behind, so that only another owner may have some write; null for none.</summary>
-    private int? StaleGroup()
-    {
-        for (var group = 0; IsAnyBehind && group < _counted.Length; group++)
-        {
-            if (_behind[group] == _counted[group] && _counted[group] < _quorums.Groups[group].Group.Owners.Length) return group;
-        }
+    private bool AreAllGroupsCovered() => _coverage.AreAllCurrent
+        || _quorums.Groups.All(entry => _coverage.IsCovered(entry.Partition, Responding(entry.Group.Owners, entry.Partition)));
 
-        return null;
+    private IEnumerable<ReplicaId> Responding(ImmutableArray<ReplicaId> owners, int partition) =>
+        owners.Where(owner => _pages.TryGetValue(owner, out var page) && !IsLost(page, partition));
+
+    /// <inheritdoc cref="Candidate.Sources"/>
+    private ImmutableArray<ReplicaId> SourcesOf(int partition)
+    {
+        if (_coverage.AreAllCurrent) return [];
+        ImmutableArray<ReplicaId> responding = [.. Responding(Ring.OwnerIdsOf(partition), partition)];
+        return responding.All(owner => _coverage.IsCurrent(owner, partition)) ? [] : responding;
     }
 
     private void Count(ReplicaId from, ReplicaReply reply)
@@ -143,9 +151,10 @@ internal sealed class IndexRead
             return;
         }
 
-        _pages.Add((from, page));
+        _pages.Add(from, page);
         if (!page.IsEnd && (_completeTo is not { } least || KeyBounds.Compare(page.Keys[^1], least) < 0)) _completeTo = page.Keys[^1];
-        IsAnyBehind |= page.IsBehind;
+        if (ChecksHints) _coverage.Add(from, page.Hints);
+        _isCovered = null;
         foreach (var group in _quorums.GroupsOf(from))
         {
             if (IsLost(page, _quorums.Groups[group].Partition))
@@ -154,9 +163,15 @@ internal sealed class IndexRead
                 continue;
             }
 
-            if (page.IsBehind) _behind[group]++;
-            if (++_counted[group] == _quorums.Groups[group].Group.Required) _groupsWithoutQuorum--;
+            if (++_counted[group] == _quorums.Groups[group].Group.Required) OnQuorum();
         }
+    }
+
+    private void OnQuorum()
+    {
+        _groupsWithoutQuorum--;
+        var now = _coordinator.Now;
+        _graceEndsAt = now + Math.Min(CandidateReads.GraceMilliseconds, (_operation.Deadline - now) / 4);
     }
 
     private List<Candidate> Merge(
@@ -171,12 +186,14 @@ internal sealed class IndexRead
         {
             Enqueue(head.Page, head.Position + 1);
             var isRepeated = candidates.Count > 0 && candidates[^1].Position.Span.SequenceEqual(entry.Span);
-            var (node, key) = (_pages[head.Page].Node, keyOf(entry));
-            if ((isRepeated && Field is null) || (!includesHidden && ReservedKeys.IsInternal(key.Span))) continue;
+            var (node, key) = (_pages.GetAt(head.Page).Key, keyOf(entry));
+            if (!includesHidden && ReservedKeys.IsInternal(key.Span)) continue;
 
             // An index also has fallback copies and keys of partitions that have moved away. Only the owners' keys can be found.
-            if (!Ring.OwnerIdsOf(Ring.PartitionOf(Token.Of(key.Span))).Contains(node)) continue;
-            if (!isRepeated) candidates.Add(new Candidate(key, entry) { ListedBy = Field is null ? null : [] });
+            var partition = Ring.PartitionOf(Token.Of(key.Span));
+            if (!Ring.OwnerIdsOf(partition).Contains(node)) continue;
+            if (!isRepeated)
+                candidates.Add(new Candidate(key, entry) { ListedBy = ChecksHints ? [] : null, Sources = SourcesOf(partition) });
             candidates[^1].ListedBy?.Add(node);
         }
 
@@ -184,7 +201,7 @@ internal sealed class IndexRead
 
         void Enqueue(int page, int position)
         {
-            var entries = entriesOf(_pages[page].Page);
+            var entries = entriesOf(_pages.GetAt(page).Value);
             if (position < entries.Length) heads.Enqueue((page, position), entries[position]);
         }
     }

@@ -49,6 +49,9 @@ internal abstract class IndexedOperation : Operation
     /// <summary>The keys that the next round reads from the indexes.</summary>
     protected abstract KeyBounds Range { get; }
 
+    /// <summary>The prefix that all listed keys have.</summary>
+    protected abstract ReadOnlyMemory<byte> Prefix { get; }
+
     /// <summary>How many keys of <see cref="Range"/> the next round should cover.</summary>
     /// <remarks>Another round is needed mostly because candidates had no value, so each asks for four times as many.</remarks>
     protected virtual int WantedKeys => Math.Min(Page.RemainingRows << (2 * Rounds), PageDraft.CandidateLimit);
@@ -60,6 +63,8 @@ internal abstract class IndexedOperation : Operation
 
     /// <inheritdoc cref="ListKeys.ReturnsHeads"/>
     protected virtual bool ReturnsHeads => false;
+
+    protected bool ChecksHints => HintCoverage.IsNeededFor(Ring, Prefix);
 
     protected bool IsReadingIndex => _index is not null;
 
@@ -107,10 +112,10 @@ internal abstract class IndexedOperation : Operation
         Begin();
     }
 
-    protected virtual IndexRead NewIndexRead(IndexQuorums quorums) => new(Coordinator, this, quorums);
+    protected virtual IndexRead NewIndexRead(IndexQuorums quorums) => new(Coordinator, this, quorums) { ChecksHints = ChecksHints };
 
     /// <summary>True once the round can continue with the responses so far.</summary>
-    protected virtual bool Suffices(IndexRead index) => index.IsComplete;
+    protected virtual bool Suffices(IndexRead index) => index.IsDone;
 
     protected virtual RequestFailure? FailureOf(IndexRead index) => index.Failure;
 

@@ -15,6 +15,8 @@ internal sealed class IndexedScanOperation(Coordinator coordinator, ulong ticket
     : IndexedOperation(
         coordinator, ticket, ring, deadline, Consistency.Default, new PageDraft(request.Limit, request.OmitsValues), request.Cursor)
 {
+    protected override ReadOnlyMemory<byte> Prefix => request.Prefix;
+
     protected override KeyBounds Range => KeyBounds.OfPrefix(request.Prefix);
 
     protected override int WantedKeys => PageDraft.CandidateLimit;

@@ -9,6 +9,8 @@ internal sealed class ListOperation(Coordinator coordinator, ulong ticket, Ring 
 {
     protected override bool ReturnsHeads => request.ReturnsHeads;
 
+    protected override ReadOnlyMemory<byte> Prefix => request.Prefix;
+
     protected override KeyBounds Range => KeyBounds.Of(request with { From = request.IsFromNode ? Cursor : TransactionKeys.Skip(Cursor) });
 
     protected override CandidateRound RoundOf(IndexRead index) => new(index.Candidates(request.IsFromNode), index.Next);

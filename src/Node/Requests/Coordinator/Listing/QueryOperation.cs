@@ -7,11 +7,6 @@ namespace AkkaKv.Node;
 /// Coordinates one page of a <see cref="QueryIndex"/> request: a listing of a field index, whose candidates must have their entry's term
 /// when they are read. Its cursor is the next <see cref="IndexEntry"/>.
 /// </summary>
-/// <remarks>
-/// A write that fallback nodes have acknowledged may be on only one owner until its hints are delivered. Owners that await hints therefore
-/// form no quorum by themselves, and each candidate is read from an owner that has listed it. An owner learns of its hints with a delay, so
-/// a query also waits briefly for the nodes beyond its quorum.
-/// </remarks>
 internal sealed class QueryOperation(Coordinator coordinator, ulong ticket, Ring ring, long deadline, QueryIndex request, FieldIndex index)
     : IndexedOperation(
         coordinator, ticket, ring, deadline, LevelOf(ring, request, index), new PageDraft(request.Limit, request.OmitsValues),
@@ -20,9 +15,9 @@ internal sealed class QueryOperation(Coordinator coordinator, ulong ticket, Ring
     private readonly TermRange _terms = new(request);
     private UnsortedMatches? _unsorted;
     private long _roundBeganAt;
-    private long? _quorumAt;
     private bool _isIncomplete;
-    private bool _isAnyBehind;
+
+    protected override ReadOnlyMemory<byte> Prefix => index.Prefix.AsMemory();
 
     protected override KeyBounds Range => _terms.Entries.Intersect(new KeyBounds(Cursor, default));
 
@@ -35,15 +30,19 @@ internal sealed class QueryOperation(Coordinator coordinator, ulong ticket, Ring
 
     protected override IndexRead NewIndexRead(IndexQuorums quorums)
     {
-        (_roundBeganAt, _quorumAt) = (Coordinator.Now, null);
-        return new IndexRead(Coordinator, this, quorums) { Field = index, AllowsIncomplete = request.AllowsIncomplete };
+        _roundBeganAt = Coordinator.Now;
+        return new IndexRead(Coordinator, this, quorums)
+        {
+            Field = index,
+            AllowsIncomplete = request.AllowsIncomplete,
+            ChecksHints = ChecksHints,
+        };
     }
 
     protected override bool Suffices(IndexRead read)
     {
-        if (!read.IsComplete) return request.AllowsIncomplete && read.HasPages && (!read.IsWaiting || HasWaitedForQuorum());
-        _quorumAt ??= Coordinator.Now;
-        return !read.IsWaiting || Coordinator.Now - _quorumAt >= CandidateReads.GraceMilliseconds;
+        if (read.IsDone) return true;
+        return request.AllowsIncomplete && read.HasPages && (!read.IsWaiting || HasWaitedForQuorum());
     }
 
     protected override RequestFailure? FailureOf(IndexRead read)
@@ -56,7 +55,6 @@ internal sealed class QueryOperation(Coordinator coordinator, ulong ticket, Ring
     protected override CandidateReads? Prepare(IndexRead read)
     {
         _isIncomplete |= !read.IsComplete;
-        _isAnyBehind = read.IsAnyBehind;
         var keys = read.Unsorted();
         var matches = _unsorted = keys.Count == 0 ? null : new UnsortedMatches(Range, WantedKeys);
         if (matches is null) return null;
@@ -98,7 +96,6 @@ internal sealed class QueryOperation(Coordinator coordinator, ulong ticket, Ring
         {
             Filter = new CandidateFilter(select, Advance)
             {
-                RequiresLister = _isAnyBehind,
                 OnIncomplete = request.AllowsIncomplete ? () => _isIncomplete = true : null,
             },
         };

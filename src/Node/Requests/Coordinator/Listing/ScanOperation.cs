@@ -5,7 +5,8 @@ namespace AkkaKv.Node;
 
 /// <summary>
 /// Reads one page of a scan within one partition. R owners in the local data center return their rows from the cursor onward. The page ends
-/// with the shortest response, and each key's records are merged as in a get.
+/// with the shortest response, and each key's records are merged as in a get. If those owners do not satisfy
+/// <see cref="HintCoverage"/>, the others are read too.
 /// </summary>
 internal sealed class ScanOperation : Operation
 {
@@ -13,12 +14,13 @@ internal sealed class ScanOperation : Operation
     private const int PageBytes = 256 * 1024;
 
     private readonly Scan _request;
-    private readonly List<ImmutableArray<ReplicaRow>> _pages = [];
+    private readonly OrderedDictionary<ReplicaId, ImmutableArray<ReplicaRow>> _pages = [];
 
     /// <summary>The owners that have not responded yet, in the order in which they were asked.</summary>
     private readonly List<ReplicaId> _waiting = [];
     private ulong _purgeNumber = ulong.MaxValue;
     private Queue<ReplicaId> _candidates = new();
+    private HintCoverage _coverage = null!;
     private ReadOnlyMemory<byte> _from;
     private ReadOnlyMemory<byte> _until;
     private int _partition;
@@ -65,6 +67,7 @@ internal sealed class ScanOperation : Operation
         var owners = Ring.OwnersIn(_partition, LocalDataCenter).Select(owner => owner.ReplicaId).ToArray();
         Coordinator.Ranking.Order(Ring, owners);
         _candidates = new Queue<ReplicaId>(owners);
+        _coverage = new HintCoverage(Ring, () => Coordinator.IndexQuorumsOf(Ring, Consistency.Default));
         SendNext();
     }
 
@@ -76,7 +79,8 @@ internal sealed class ScanOperation : Operation
         _waiting.Remove(from);
         if (reply is ReplicaRows rows)
         {
-            _pages.Add(rows.Rows);
+            _pages.Add(from, rows.Rows);
+            if (HintCoverage.IsNeededFor(Ring, _request.Prefix)) _coverage.Add(from, rows.Hints);
             _purgeNumber = Math.Min(_purgeNumber, rows.PurgeNumber);
             if (!rows.IsEnd && (!rows.ReadTo.IsEmpty || !rows.Rows.IsEmpty))
             {
@@ -88,6 +92,13 @@ internal sealed class ScanOperation : Operation
         if (_pages.Count < Required)
         {
             SendNext();
+            return;
+        }
+
+        if (!_coverage.IsCovered(_partition, _pages.Keys))
+        {
+            while (_candidates.TryDequeue(out var candidate)) SendTo(candidate);
+            if (_waiting.Count == 0) RespondAndEnd(HintCoverage.Failure);
             return;
         }
 
@@ -113,22 +124,24 @@ internal sealed class ScanOperation : Operation
         SendNext();
     }
 
-    public override ClientReply TimedOut() => new RequestTimeout(_pages.Count, Required);
+    public override ClientReply TimedOut() =>
+        new RequestTimeout(_pages.Count, Required) { Cause = _pages.Count < Required ? "" : HintCoverage.Failure.Cause };
 
     private void SendNext()
     {
-        while (_pages.Count + _waiting.Count < Required + _hedges && _candidates.TryDequeue(out var candidate))
-        {
-            _waiting.Add(candidate);
-            _sentAt = Coordinator.Now;
-            Coordinator.Send(this, candidate, new ReplicaScan(_from, _until, _request.Limit, PageBytes)
-            {
-                KeyPrefix = _request.Prefix,
-                OmitsValues = _request.OmitsValues,
-            });
-        }
-
+        while (_pages.Count + _waiting.Count < Required + _hedges && _candidates.TryDequeue(out var candidate)) SendTo(candidate);
         if (_pages.Count + _waiting.Count < Required) RespondAndEnd(new NotEnoughReplicas(Required, _pages.Count + _waiting.Count));
+    }
+
+    private void SendTo(ReplicaId owner)
+    {
+        _waiting.Add(owner);
+        _sentAt = Coordinator.Now;
+        Coordinator.Send(this, owner, new ReplicaScan(_from, _until, _request.Limit, PageBytes)
+        {
+            KeyPrefix = _request.Prefix,
+            OmitsValues = _request.OmitsValues,
+        });
     }
 
     private void RespondWithPage()
@@ -164,7 +177,7 @@ internal sealed class ScanOperation : Operation
     {
         var order = Comparer<byte[]>.Create((x, y) => x.AsSpan().SequenceCompareTo(y));
         var copies = new SortedDictionary<byte[], List<ReadOnlyMemory<byte>>>(order);
-        foreach (var row in _pages.SelectMany(page => page))
+        foreach (var row in _pages.Values.SelectMany(page => page))
         {
             if (_completeTo is { } least && row.RowKey.Span.SequenceCompareTo(least.Span) > 0) continue;
             // Replicas of earlier releases send every key, with its values.
