@@ -1,4 +1,10 @@
 using System.Net;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Persistence.Query;
+using Akka.Streams;
+using Akka.Streams.Dsl;
+using AkkaKv.Hosting;
 using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
@@ -11,15 +17,16 @@ namespace AkkaKv.Node.Tests;
 [Trait("Category", "Slow")]
 public sealed class GoldenClusterTests
 {
+    private const string FirstRelease = "72dfee1";
     private const string Settings = "akkakv { request.timeout = 60s, disks.confirm-within = 200ms }";
 
     /// <summary>The ports in the recorded rings.</summary>
     private static readonly int[] Ports = [25101, 25102, 25103];
 
-    [Fact]
-    public Task Cluster_of_the_latest_release_should_finish_its_work_and_serve_every_key() => OpenAsync("c5c9e561");
-
-    private static async Task OpenAsync(string commit)
+    [Theory]
+    [InlineData(FirstRelease)]
+    [InlineData("c5c9e561")]
+    public async Task Cluster_should_finish_its_work_and_serve_every_key(string commit)
     {
         using var directory = new TempDirectory();
         GoldenArchive.Extract($"cluster-{commit}", directory.Path);
@@ -43,6 +50,7 @@ public sealed class GoldenClusterTests
         await Eventually.HoldsAsync(
             async () => (await first.Http.PostAsync("/cluster/finalize", "")).Status == HttpStatusCode.OK, "the upgrade is finalized");
         await CheckKeysAsync(first);
+        if (commit == FirstRelease) await CheckEventWithAMessageAsync(first);
         await Task.WhenAll(nodes.Select(node => node.StopAsync()));
     }
 
@@ -66,4 +74,19 @@ public sealed class GoldenClusterTests
         var listed = await kv.ListKeysAsync("").ToListAsync();
         Assert.Equal(expected.Keys, listed.Where(key => !key.StartsWith("akka-persistence/", StringComparison.Ordinal)));
     }
+
+    /// <summary>Akka's JSON serializer stored the message with the name of the assembly that had its type in the first release.</summary>
+    private static async Task CheckEventWithAMessageAsync(TestNode node)
+    {
+        var settings = ConfigurationFactory.ParseString("akka.loglevel = OFF");
+        using var system = ActorSystem.Create("shop", settings.WithFallback(AkkaKvPersistence.ConfigFor($"127.0.0.1:{node.Port}")));
+        var journal = PersistenceQuery.Get(system).ReadJournalFor<AkkaKvReadJournal>(AkkaKvReadJournal.Identifier);
+
+        var events = await journal.CurrentEventsByPersistenceId("audit", 0, long.MaxValue).RunWith(Sink.Seq<EventEnvelope>(), system.Materializer());
+
+        Assert.Equal(new WriteFailed("cart", new NotEnoughReplicas(2, 1)), Assert.Single(events).Event);
+    }
+
+    /// <summary>The recorded event has the name of this type and of its assembly.</summary>
+    public sealed record WriteFailed(string Key, RequestFailure Failure);
 }
