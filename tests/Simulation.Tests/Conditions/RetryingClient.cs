@@ -24,7 +24,9 @@ internal sealed class RetryingClient(Simulation simulation)
     public void Send(ClientRequest request, Action<ClientReply> then)
     {
         var isOver = false;
-        var nodes = simulation.Nodes.Where(node => node.DataCenter == DataCenter && node.Ring.MemberOf(node.Id) is not null).ToList();
+
+        // The ring decides, because a replacement joins the data center of the member that it replaces.
+        var nodes = simulation.Nodes.Where(node => node.Ring.MemberOf(node.Id)?.DataCenter == DataCenter).ToList();
         simulation.Submit(Chance.OneOf(nodes.Count > 0 ? nodes : simulation.Members), new Call { Request = request }, End);
         simulation.Events.After(PatienceMicroseconds, () => End(new RequestTimeout(0, 0)));
 
