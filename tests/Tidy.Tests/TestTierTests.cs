@@ -10,6 +10,9 @@ public class TestTierTests
     /// <summary>The scripts search for this exact text to find the projects of a tier. The same applies to the Soak attribute.</summary>
     private const string Slow = "[Trait(\"Category\", \"Slow\")]";
 
+    /// <summary>Selects the tests whose seeds are recorded. It is independent of the tier.</summary>
+    private const string PlantedBug = "[Trait(\"Kind\", \"PlantedBug\")]";
+
     private static readonly string[] Parts = [.. Repository.Rows(".ci/soak-parts").Select(row => row[0])];
 
     private static readonly Lazy<List<MethodDeclarationSyntax>> AllTests =
@@ -26,6 +29,7 @@ public class TestTierTests
     [Theory]
     [InlineData("", "", true)]
     [InlineData(Slow, "", true)]
+    [InlineData(Slow, PlantedBug, true)]
     [InlineData(Slow, "[Soak(\"network\")]", true)]
     [InlineData("", "[Soak(\"netwrok\")]", false)]
     [InlineData("[Soak(\"backup\")]", "[Soak(\"network\")]", false)]
@@ -77,7 +81,7 @@ public class TestTierTests
 
     private static IEnumerable<string> TierAttributesOf(MethodDeclarationSyntax test) =>
         from list in test.AttributeLists.Concat(((TypeDeclarationSyntax)test.Parent!).AttributeLists)
-        where HasAttribute(list, "Trait") || HasAttribute(list, "Soak")
+        where (HasAttribute(list, "Trait") || HasAttribute(list, "Soak")) && list.ToString() != PlantedBug
         select list.ToString();
 
     private static IEnumerable<MethodDeclarationSyntax> TestsIn(SyntaxTree file) =>
