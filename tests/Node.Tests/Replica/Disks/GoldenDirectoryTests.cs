@@ -49,6 +49,7 @@ public sealed class GoldenDirectoryTests
     [InlineData("f65ed3a4")]
     [InlineData("6695e422")]
     [InlineData("c5c9e561")]
+    [InlineData("cdd38ecf")]
     public async Task Node_should_serve_everything_in_the_directory(string commit)
     {
         using var directory = new TempDirectory();
@@ -183,6 +184,11 @@ public sealed class GoldenDirectoryTests
             case "c5c9e561":
                 await CheckDataOfVersion050Async(kv, node);
                 break;
+            case "cdd38ecf":
+                Assert.Equal("0.6.0", UpgradeLevel.Of(node.Running.Parts.Context.Ring!.Document)?.Version);
+                await CheckMergeableHistoryAsync(node, "flushed");
+                await CheckMergeableHistoryAsync(node, "logged");
+                break;
             case "65b98f7":
                 // A restore of the prefix user/1 has succeeded since this one was interrupted.
                 var restore = (await node.Http.GetAsync("/cluster/restore")).Json;
@@ -249,6 +255,20 @@ public sealed class GoldenDirectoryTests
 
         var retry = ("X-AkkaKv-Write-Id", $"{200:x32}-1;retry");
         Assert.Equal("200", (await node.Http.PostAsync("/kv:update?key=busy", """{"counter":{"add":1}}""", retry)).Text);
+    }
+
+    /// <summary>The counter and the map were updated again after they had expired, and the set was deleted.</summary>
+    private static async Task CheckMergeableHistoryAsync(TestNode node, string prefix)
+    {
+        foreach (var (type, change, value) in new[]
+        {
+            ("counter", """{"add":1}""", "3"),
+            ("map", """{"put":{"fig":1}}""", """{"apple":3,"fig":1}"""),
+            ("set", """{"add":["c"]}""", """["c"]"""),
+        })
+        {
+            Assert.Equal(value, (await node.Http.PostAsync($"/kv:update?key={prefix}/{type}", $$"""{"{{type}}":{{change}}}""")).Text);
+        }
     }
 
     /// <summary>It reads a second copy, because the node removes the changes once they are older than the retention.</summary>
