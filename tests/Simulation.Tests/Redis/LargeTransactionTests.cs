@@ -49,8 +49,13 @@ public sealed class LargeTransactionTests() : RedisScenario(hasTransactions: tru
     [InlineData("MGET")]
     [InlineData("EXISTS")]
     [InlineData("BITOP OR result")]
-    public void Command_that_reads_too_many_keys_should_fail(string name) =>
-        Assert.StartsWith("Error ERR The transaction uses more than 1000 keys", Client.Run($"{name} {Names(1_001)}"), StringComparison.Ordinal);
+    public void Command_that_reads_too_many_keys_should_fail(string name)
+    {
+        // Fewer keys fit in one snapshot, which needs no transaction.
+        var reply = Client.Run($"{name} {Names(ReadKeys.MaximumKeys + 1)}");
+
+        Assert.StartsWith("Error ERR The transaction uses more than 1000 keys", reply, StringComparison.Ordinal);
+    }
 
     [Fact]
     public void Command_with_too_many_bytes_should_change_nothing()

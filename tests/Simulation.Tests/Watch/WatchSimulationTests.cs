@@ -9,7 +9,7 @@ namespace AkkaKv.Simulation.Tests;
 [Trait("Category", "Slow")]
 public sealed class WatchSimulationTests(ITestOutputHelper output)
 {
-    private const int DefaultSeeds = 25;
+    private const int DefaultSeeds = 50;
     private const int SeedsForBugs = 2_000;
 
     [Fact]

@@ -23,6 +23,9 @@ internal sealed class SimHandoff : IHintSide, IRateLimiter
 
     /// <summary>The hint index version last reported, or -1 if a report must be resent.</summary>
     private long _reportedVersion = -1;
+
+    /// <summary>A new ring can have members that still need their first report.</summary>
+    private long _reportedEpoch;
     private bool _isTicking;
 
     public SimHandoff(SimNode node)
@@ -81,7 +84,7 @@ internal sealed class SimHandoff : IHintSide, IRateLimiter
     private bool HasWork => IsFull
         || (Simulation.HandsOver && _replica.Hints.Targets.Any(target => _scheduler.CanReplayTo(_node.Ring, target)))
         || LateCopies is not null
-        || (Simulation.TellsHints && _reportedVersion != _replica.Hints.Version);
+        || (Simulation.TellsHints && (_reportedVersion != _replica.Hints.Version || _reportedEpoch != _node.Ring.Epoch));
 
     public override string ToString() => $"left over {LeftOver}, hints for {string.Join(' ', _replica.Hints.Targets)}, "
         + $"running {string.Join(' ', _running.Select(step => step.GetType().Name))}{(_isTicking ? ", ticking" : "")}";
@@ -124,7 +127,7 @@ internal sealed class SimHandoff : IHintSide, IRateLimiter
     private void Report()
     {
         if (!Simulation.TellsHints) return;
-        _reportedVersion = _replica.Hints.Version;
+        (_reportedVersion, _reportedEpoch) = (_replica.Hints.Version, _node.Ring.Epoch);
         Run(_scheduler.StartReports(_node.Ring));
     }
 

@@ -79,7 +79,7 @@ internal sealed class FirstAttempt(long sentAt, long ageMilliseconds, ReplicaId 
         return past;
     }
 
-    /// <summary>Moves a retry's timestamp back to its first attempt, so that readers who choose by time prefer the later versions.</summary>
+    /// <summary>Moves a retry's timestamp back to its first attempt, so that a choice by time prefers the later versions.</summary>
     /// <param name="now">The current timestamp.</param>
     /// <param name="stored">The record.</param>
     /// <param name="later">Its later versions.</param>
