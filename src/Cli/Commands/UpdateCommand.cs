@@ -36,7 +36,8 @@ internal static class UpdateCommand
             var response = await connection.SendAsync(request, client.TimeoutOf(parsed), cancellationToken);
             if (!response.IsSuccess)
                 throw response.ToException();
-            if (response.Version is null)
+            // A key without a value has a context, but no version.
+            if (response is { Version: null, Context: null })
                 throw CliException.BadResponse(response.Server, new FormatException("the version is missing."));
 
             if (client.IsJson(parsed))

@@ -56,6 +56,21 @@ public sealed class UpdateCommandTests
         Assert.Equal("""{"key":"k","value":"9007199254740993","version":"7"}""", run.Text.TrimEnd());
     }
 
+    [Fact]
+    public async Task Removal_from_a_missing_key_should_succeed()
+    {
+        await using var server = await FakeServer.OpenAsync();
+        server.FailFirst(http =>
+        {
+            http.Response.Headers["X-AkkaKv-Context"] = "abc";
+            return http.Response.WriteAsync("[]");
+        });
+
+        var run = await RunAsync(server, "--remove-member a");
+
+        Assert.Equal((ExitCode.Success, "[]\n"), (run.ExitCode, run.Text));
+    }
+
     private static Task RespondAsync(HttpContext http)
     {
         http.Response.Headers["X-AkkaKv-Version"] = "7";
