@@ -124,7 +124,7 @@ internal sealed record RestoreReport(string BackupId, RestoreOptions Options, Co
         if (Options.SkipExisting && Totals.Conflicts > 0)
         {
             yield return $"The cluster has other values than the backup in {Keys(Totals.Conflicts)}, and keeps them. If clients wrote them "
-                + "after a deletion, the earlier data is still missing. Restore such a key with --prefix KEY --overwrite.";
+                + "after a deletion, the earlier data is still missing. --prefix KEY --overwrite restores every key that begins with KEY.";
         }
 
         if (Options.SkipExisting && Totals.Collections > 0)
