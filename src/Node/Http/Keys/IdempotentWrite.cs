@@ -72,6 +72,8 @@ internal sealed class IdempotentWrite(NodeParts node, string idempotencyKey, boo
         var receipt = new IdempotencyReceipt(idempotencyKey, first.Key.Span, HashOf(request));
         var failure = await node.Transactions.CallAsync(engine => receipt.ClaimAsync(engine, timeout), CancellationToken.None)
             .ConfigureAwait(false);
+        if (failure is NotEnoughReplicas { CauseCode: not CauseCode.ReadOnlyReplica } few)
+            return few with { Cause = $"With {Header}, a write needs a majority of the replicas. {few.Outage}".TrimEnd() };
         if (failure is not null) return failure;
 
         var remaining = timeout - node.Context.Time.GetElapsedTime(started);

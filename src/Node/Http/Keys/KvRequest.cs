@@ -223,6 +223,7 @@ internal sealed class KvRequest
     public Acquire ReadAcquire()
     {
         RejectBody();
+        RejectLeaseCondition();
         var duration = TimeToLive() ?? throw new BadHttpInput("ttl is required. Specify the lease duration in seconds, such as ttl=30.");
         var token = 0L;
         if (_target.TextOf("token") is { } text
@@ -251,6 +252,7 @@ internal sealed class KvRequest
     public Release ReadRelease()
     {
         RejectBody();
+        RejectLeaseCondition();
         return new Release(RequiredKey(), Holder() ?? throw new BadHttpInput("holder is required. Pass the value from /kv:acquire."))
         {
             Timeout = Timeout,
@@ -364,6 +366,11 @@ internal sealed class KvRequest
     {
         if (_http.ContentLength is > 0 || _http.Headers.TransferEncoding.Count > 0)
             throw new BadHttpInput("This route does not accept a body. Pass the parameters in the query string.");
+    }
+
+    private void RejectLeaseCondition()
+    {
+        if (Condition().Kind != WriteConditionKind.None) throw new BadHttpInput("A lease request accepts no condition header.");
     }
 
     private Guid? Holder() => _target.TextOf("holder") is not { } text ? null

@@ -21,6 +21,8 @@ internal sealed class MultiRequestReader
     private static readonly string[] WriteNames =
         ["key", "key64", "context", "value", "value64", "delete", "contentType", "ifMatch", "ifNoneMatch", "version", "writeId", "ttl"];
 
+    private static readonly string[] SingleWriteHeaders = ["If-Match", "If-None-Match", KvRequest.ContextHeader, KvRequest.WriteIdHeader];
+
     private readonly HttpRequest _http;
     private readonly RequestTarget _target;
 
@@ -46,6 +48,8 @@ internal sealed class MultiRequestReader
 
     public async Task<MultiPut> ReadPutAsync()
     {
+        if (Array.Find(SingleWriteHeaders, _http.Headers.ContainsKey) is { } header)
+            throw new BadHttpInput($"{header} applies to one key. Set ifMatch, ifNoneMatch, context or writeId in each entry of 'writes'.");
         var w = Level("w", PutParameters);
         var isStrict = Flag("strict");
         var defaultTtl = TtlParameter.Parse(_target.TextOf("ttl"));

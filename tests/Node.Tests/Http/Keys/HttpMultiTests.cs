@@ -8,6 +8,20 @@ public sealed class HttpMultiTests(SharedCluster shared)
 {
     private KvHttp Http => shared.Http;
 
+    [Theory]
+    [InlineData("If-Match", "*")]
+    [InlineData("If-None-Match", "*")]
+    [InlineData("X-AkkaKv-Context", "AAAA")]
+    [InlineData("X-AkkaKv-Write-Id", "11111111111111111111111111111111-1;retry")]
+    public async Task Header_of_a_single_write_should_be_rejected(string header, string value)
+    {
+        var put = await Http.PostAsync("/kv:put", """{"writes":[{"key":"with-header","value":"1"}]}""", (header, value));
+
+        Assert.Equal(HttpStatusCode.BadRequest, put.Status);
+        Assert.Contains($"{header} applies to one key", put.Text, StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.NotFound, (await Http.GetAsync("/kv/with-header?r=all")).Status);
+    }
+
     [Fact]
     public async Task Ttl_of_an_entry_should_override_the_ttl_in_the_query()
     {
