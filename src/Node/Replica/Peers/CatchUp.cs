@@ -12,9 +12,14 @@ namespace AkkaKv.Node;
 /// <param name="isRestart">True if other nodes may have accepted writes while this one was down; false for a new data directory.</param>
 internal sealed class CatchUp(bool isRestart)
 {
+    private const int EarlyReportLimit = 1_024;
+
     private static readonly HintReport Nothing = new(default, 0);
 
     private readonly ConcurrentDictionary<ReplicaId, HintReport?> _reports = new();
+
+    /// <summary>The reports of nodes that are not in this node's ring yet. A node does not repeat its report when it joins.</summary>
+    private readonly Dictionary<ReplicaId, HintReport> _early = [];
 
     /// <summary>The members that hold hints for this node or have not reported, so that writes need not visit all members.</summary>
     private volatile KeyValuePair<ReplicaId, HintReport?>[] _outstanding = [];
@@ -89,7 +94,12 @@ internal sealed class CatchUp(bool isRestart)
         {
             var members = others.ToImmutableHashSet();
             foreach (var gone in _reports.Keys.Where(member => !members.Contains(member))) _reports.TryRemove(gone, out _);
-            foreach (var member in members) _reports.TryAdd(member, _isRestart ? null : Nothing);
+            foreach (var member in members)
+            {
+                _early.Remove(member, out var report);
+                _reports.TryAdd(member, report ?? (_isRestart ? null : Nothing));
+            }
+
             Update();
         }
     }
@@ -100,6 +110,7 @@ internal sealed class CatchUp(bool isRestart)
         lock (_gate)
         {
             if (_reports.ContainsKey(member)) _reports[member] = null;
+            _early.Remove(member);
             Update();
         }
     }
@@ -110,6 +121,7 @@ internal sealed class CatchUp(bool isRestart)
         lock (_gate)
         {
             if (_reports.ContainsKey(member)) _reports[member] = report;
+            else if (_early.Count < EarlyReportLimit || _early.ContainsKey(member)) _early[member] = report;
             Update();
         }
     }
@@ -120,6 +132,7 @@ internal sealed class CatchUp(bool isRestart)
         lock (_gate)
         {
             _isRestart = true;
+            _early.Clear();
             foreach (var member in _reports.Keys) _reports[member] = null;
             Update();
         }

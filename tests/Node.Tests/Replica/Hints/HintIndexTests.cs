@@ -109,6 +109,20 @@ public sealed class HintIndexTests
         Assert.False(first.IsBehind(new Token(0)));
     }
 
+    [Fact]
+    public void Report_should_count_if_it_arrives_before_the_ring_in_which_its_sender_joins()
+    {
+        var catchUp = new CatchUp(isRestart: true);
+        catchUp.Reported(A, CatchUp.ReportOf([], 16));
+        catchUp.Reported(B, CatchUp.ReportOf([], 16));
+        catchUp.Opened(B);
+
+        catchUp.Use([A, B]);
+
+        Assert.False(catchUp.LacksFrom(member => member == A));
+        Assert.True(catchUp.LacksFrom(member => member == B));
+    }
+
     private bool Put(ReplicaId target, string key, ulong hash, long at = 0) =>
         _hints.Put(target, Token.Of(System.Text.Encoding.UTF8.GetBytes(key)), new HintValue(hash, at, 100));
 
