@@ -164,7 +164,8 @@ internal sealed class ClockMonitor
             var lead = Lead(out var physical);
             var offset = physical - Math.Max(0, lead) - Monotonic.Milliseconds(_time);
             if (peer is not { } id) return monotonic + offset;
-            return monotonic + (_peers.TryGetValue(id, out var clock) ? Math.Min(offset, clock.Lower) : offset - ToleranceMilliseconds);
+            if (!_peers.TryGetValue(id, out var clock)) return monotonic + offset - ToleranceMilliseconds;
+            return monotonic + Math.Min(offset, clock.LatestLower);
         }
     }
 

@@ -28,6 +28,9 @@ internal sealed class PeerClock
 
     public long Lower => Math.Max(_current, _previous);
 
+    /// <summary>The lower bound from the latest reading alone. Unlike <see cref="Lower"/>, it holds after the clock was set back.</summary>
+    public long LatestLower { get; private set; }
+
     /// <summary>Null until the first round trip, and from a forward jump of the peer's clock until the next.</summary>
     public long? Upper => _upper is { } upper ? Math.Max(upper.Offset, Lower) : null;
 
@@ -44,7 +47,8 @@ internal sealed class PeerClock
         }
 
         HeardAt = now;
-        _current = Math.Max(_current, physical - now);
+        LatestLower = physical - now;
+        _current = Math.Max(_current, LatestLower);
         if (Lower - _upper?.Offset > PrecisionMilliseconds) _upper = null;
     }
 

@@ -80,12 +80,11 @@ internal sealed class FirstAttempt(long sentAt, long ageMilliseconds, ReplicaId 
     }
 
     /// <summary>Moves a retry's timestamp back to its first attempt, so that a choice by time prefers the later versions.</summary>
-    /// <param name="now">The current timestamp.</param>
     /// <param name="stored">The record.</param>
     /// <param name="later">Its later versions.</param>
-    public HybridTimestamp Backdate(HybridTimestamp now, Record? stored, ImmutableArray<Sibling> later)
+    public HybridTimestamp Backdate(Record? stored, ImmutableArray<Sibling> later)
     {
-        var timestamp = HybridTimestamp.Of(Math.Max(0, now.UnixMilliseconds - ageMilliseconds));
+        var timestamp = HybridTimestamp.Of(Math.Max(0, clocks.LowestReadingAt(sentAt, peer: null)));
         foreach (var sibling in stored?.Siblings ?? [])
         {
             if (sibling.Timestamp >= timestamp && !later.Contains(sibling)) timestamp = sibling.Timestamp.Next();

@@ -126,7 +126,7 @@ internal sealed class RecordMerge
             var hasDot = isRepeat || previousDot != default;
             if (!hasDot && first.IsUndecidable(stored, later, request, wasPurged: Purges.NumberOf(token) > 0)) return Undecidable;
             if (!later.IsEmpty || request.Policy == ConflictPolicy.LastWriteWins)
-                written = written with { Timestamp = first.Backdate(_clock.Next(), stored, later) };
+                written = written with { Timestamp = first.Backdate(stored, later) };
         }
 
         var causalContext = request.Supersedes;

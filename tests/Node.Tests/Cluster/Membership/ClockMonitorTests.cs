@@ -21,6 +21,15 @@ public sealed class ClockMonitorTests
     }
 
     [Fact]
+    public void Lowest_reading_should_follow_a_clock_that_was_set_back()
+    {
+        _watch.Observe(A, Start);
+        _watch.Observe(A, Start - 500);
+
+        Assert.Equal(Start - 500, _watch.LowestReadingAt(_time.Monotonic, A));
+    }
+
+    [Fact]
     public void Clock_without_peer_readings_should_be_trusted_but_drop_nothing()
     {
         Assert.Equal(0, _watch.LeadMilliseconds);
