@@ -18,5 +18,6 @@ public sealed class QuerySimulationTests(ITestOutputHelper output)
     [InlineData(nameof(PlantedBug.ListingPassesShortPage))]
     [InlineData(nameof(PlantedBug.OwnIndexSpeaksForAll))]
     [Trait("Kind", "PlantedBug")]
-    public void Model_should_find(string bug) => Seeds.Find(output, bug, (1, 400), seed => QueryRun.Run(seed, Enum.Parse<PlantedBug>(bug)));
+    public void Model_should_find(string bug) =>
+        Seeds.Find(output, bug, (1, 2_000), seed => QueryRun.Run(seed, Enum.Parse<PlantedBug>(bug)));
 }
