@@ -44,6 +44,7 @@ sealed class ProductCopy(string path)
         {
             _ = change.Kind switch
             {
+                // A row holds one value, so the copy shows the latest sibling until a write resolves them. change.Value would throw.
                 AkkaKvChangeKind.Put => Execute(
                     database, "REPLACE INTO products VALUES (@0, @1, @2, 0)", change.Key, change.Entry.Siblings[^1], batch.Range),
                 AkkaKvChangeKind.Delete => Execute(database, "DELETE FROM products WHERE key = @0", change.Key),

@@ -76,9 +76,10 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
             if (_isClosed) throw new AkkaKvException(NotReady.ClientDisposed);
             var now = cluster.Time.GetUtcNow();
             var rows = _rows.Where(row => row.Key.Span.StartsWith(watch.Key.Span) && (watch.IsPrefix || row.Key.Length == watch.Key.Length))
+                .Where(row => watch.Part.Contains(row.Key.Span))
                 .OrderBy(row => row.Key, KeyComparer.Instance)
                 .ToList();
-            List<WatchEvent> events = [];
+            List<(WatchEvent, long)> events = [];
             foreach (var row in rows)
             {
                 var (record, isDeleted, observed) = (row.Record!, row.Record!.IsDeletedAt(now), row.Observed);
@@ -86,7 +87,8 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
                 var values = record.Versions.Count(version => !version.IsDeletedAt(now));
                 if (!isSame || observed.Values != values) row.Observed = (record, values, ++_lastChange);
                 if (position is null ? isDeleted : row.Observed.Position <= position) continue;
-                events.Add(isDeleted ? new KeyDeleted(row.Key) : new KeyChanged(row.Key, Listed(row, watch.OmitsValues).Row));
+                WatchEvent change = isDeleted ? new KeyDeleted(row.Key) : new KeyChanged(row.Key, Listed(row, watch.OmitsValues).Row);
+                events.Add((change, row.Observed.Position));
             }
 
             var expiry = rows.SelectMany(row => row.Record!.Versions).Where(version => !version.IsDeletedAt(now))

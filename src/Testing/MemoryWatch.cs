@@ -5,11 +5,12 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Testing;
 
 /// <summary>The changes to a replica's keys after a position.</summary>
-/// <param name="Events">The current state of each changed key.</param>
+/// <param name="Events">The current state of each changed key, and the position of its last change.</param>
 /// <param name="Position">The position after these changes.</param>
 /// <param name="NextExpiry">When the next watched value expires; null if none does.</param>
 /// <param name="WhenWritten">Completes at the next write, or when the replica closes.</param>
-internal sealed record MemoryChanges(List<WatchEvent> Events, long Position, DateTimeOffset? NextExpiry, Task WhenWritten);
+internal sealed record MemoryChanges(
+    List<(WatchEvent Event, long Position)> Events, long Position, DateTimeOffset? NextExpiry, Task WhenWritten);
 
 /// <summary>
 /// A watch of an in-memory replica. Its token is a position in the replica's sequence of changes. Rows are never purged, so a token stays
@@ -17,6 +18,9 @@ internal sealed record MemoryChanges(List<WatchEvent> Events, long Position, Dat
 /// </summary>
 internal static class MemoryWatch
 {
+    /// <summary>The size of a real node's pages.</summary>
+    private const int PageKeys = 255;
+
     /// <summary>Timers cannot wait as long as the longest TTL.</summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromDays(1);
 
@@ -29,15 +33,30 @@ internal static class MemoryWatch
         var isNew = request.ResumeToken.Length == 0;
         var position = isNew ? null : PositionOf(replica, request);
         var changes = replica.ChangesOf(request, position ?? (isNew && !request.IncludesExisting ? long.MaxValue : null));
-        if (!isNew && position is null) changes.Events.Insert(0, new WatchReset(WatchResetReason.TokenExpired));
-        changes.Events.Add(new WatchCaughtUp());
+        var isFeedConsumer = !request.Part.IsWhole;
+        // Like a real node, the replica gives the consumer of a feed a token before the first key.
+        if (isFeedConsumer && isNew && request.IncludesExisting) yield return BatchOf([], position: 0);
+        if (!isNew && position is null) changes.Events.Insert(0, (new WatchReset(WatchResetReason.TokenExpired), 0));
+        changes.Events.Add((new WatchCaughtUp(), changes.Position));
         while (true)
         {
-            if (changes.Events.Count > 0)
-                yield return new WatchBatch([.. changes.Events], FormattableString.Invariant($"{replica.Instance:N}-{changes.Position}"));
+            if (isFeedConsumer)
+            {
+                // In the order of their positions, the token of each page covers the earlier pages.
+                foreach (var page in changes.Events.OrderBy(item => item.Position).Chunk(PageKeys))
+                    yield return BatchOf(page, page[^1].Position);
+            }
+            else if (changes.Events.Count > 0)
+            {
+                yield return BatchOf(changes.Events, changes.Position);
+            }
+
             await WaitAsync(changes, time, cancellationToken).ConfigureAwait(false);
             changes = replica.ChangesOf(request, changes.Position);
         }
+
+        WatchBatch BatchOf(IEnumerable<(WatchEvent Event, long Position)> events, long position) =>
+            new([.. events.Select(item => item.Event)], FormattableString.Invariant($"{replica.Instance:N}-{position}"));
     }
 
     /// <summary>Returns null for a token from another replica.</summary>

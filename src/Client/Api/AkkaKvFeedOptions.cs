@@ -3,7 +3,10 @@ namespace AkkaKv;
 /// <summary>Configures an <see cref="AkkaKvFeedProcessor{T}"/>. Immutable.</summary>
 public sealed class AkkaKvFeedOptions
 {
-    /// <summary>True if a new consumer skips the existing keys. It has no effect once the consumer has started.</summary>
+    /// <summary>
+    /// True if a new consumer skips the existing keys. It receives every write that begins after its host has started, or after
+    /// <see cref="AkkaKvFeedProcessor{T}.InitializeAsync"/>. It has no effect once the consumer has started.
+    /// </summary>
     public bool StartsFromNow { get; init; }
 
     /// <summary>
@@ -12,7 +15,10 @@ public sealed class AkkaKvFeedOptions
     /// </summary>
     public int Ranges { get; init; } = 8;
 
-    /// <summary>How long the ranges of a worker that has died wait for another one. From 1 second to 1 hour.</summary>
+    /// <summary>
+    /// How long the ranges of a worker that has died wait for another one, from 1 second to 1 hour. A call of the handler that takes longer
+    /// is logged.
+    /// </summary>
     public TimeSpan LeaseDuration { get; init; } = TimeSpan.FromSeconds(15);
 
     /// <summary>

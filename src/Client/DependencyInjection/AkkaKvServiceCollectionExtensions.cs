@@ -81,31 +81,29 @@ public static class AkkaKvServiceCollectionExtensions
     }
 
     /// <summary>Runs an <see cref="AkkaKvFeedProcessor{T}"/> with the registered <see cref="IAkkaKvClient"/> while the host runs.</summary>
+    /// <remarks>The host's start includes <see cref="AkkaKvFeedProcessor{T}.InitializeAsync"/>, and fails without a feed.</remarks>
     /// <typeparam name="T">The type of the values.</typeparam>
     /// <param name="services">The services.</param>
     /// <param name="name">The consumer's name. All processes that use it share the work.</param>
     /// <param name="prefix">The keys to process.</param>
     /// <param name="handler">Applies a batch. Each call gets the services of a new scope.</param>
     /// <param name="options">Null for the defaults.</param>
+    /// <param name="connectionName">The key of a client from <see cref="AddKeyedAkkaKvClient"/>; null for the unkeyed client.</param>
     public static IServiceCollection AddAkkaKvFeedProcessor<T>(
         this IServiceCollection services, string name, string prefix,
-        Func<IServiceProvider, AkkaKvFeedBatch<T>, CancellationToken, Task> handler, AkkaKvFeedOptions? options = null)
+        Func<IServiceProvider, AkkaKvFeedBatch<T>, CancellationToken, Task> handler, AkkaKvFeedOptions? options = null,
+        string? connectionName = null)
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(handler);
         FeedConsumer.Validate(name, prefix, options ?? new AkkaKvFeedOptions());
+        var followsClient = services.Any(item => item.ServiceType == typeof(IAkkaKvClient) && Equals(item.ServiceKey, connectionName));
         return services.AddSingleton<IHostedService>(provider =>
         {
-            var client = provider.GetService<IAkkaKvClient>()
-                ?? throw new InvalidOperationException("A feed processor needs a client. Call services.AddAkkaKvClient() too.");
-            return new ProcessorService(provider, new AkkaKvFeedProcessor<T>(client, name, prefix, HandleAsync, options).RunAsync);
-
-            async Task HandleAsync(AkkaKvFeedBatch<T> batch, CancellationToken cancellationToken)
-            {
-                var scope = provider.CreateAsyncScope();
-                await using var disposal = scope.ConfigureAwait(false);
-                await handler(scope.ServiceProvider, batch, cancellationToken).ConfigureAwait(false);
-            }
+            var registration = connectionName is null ? "AddAkkaKvClient()" : $"AddKeyedAkkaKvClient(\"{connectionName}\")";
+            var client = provider.GetKeyedService<IAkkaKvClient>(connectionName)
+                ?? throw new InvalidOperationException($"A feed processor needs a client. Call services.{registration} too.");
+            return new FeedProcessorService<T>(provider, client, name, prefix, handler, options) { FollowsClient = followsClient };
         });
     }
 
@@ -121,24 +119,5 @@ public static class AkkaKvServiceCollectionExtensions
                 new HealthCheckRegistration(name, _ => new ClusterHealthCheck(kv), HealthStatus.Degraded, tags: null));
         });
         return services;
-    }
-
-    private sealed class ProcessorService(IServiceProvider provider, Func<CancellationToken, Task> run) : BackgroundService
-    {
-#if !NET11_0_OR_GREATER
-        /// <summary>Before .NET 11, a host that stops because of a failed service exits with 0, and is not restarted.</summary>
-        public override async Task StopAsync(CancellationToken cancellationToken)
-        {
-            await base.StopAsync(cancellationToken).ConfigureAwait(false);
-            if (ExecuteTask is { IsFaulted: true } failed) await failed.ConfigureAwait(false);
-        }
-#endif
-
-        protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-        {
-            foreach (var declarations in provider.GetServices<IHostedService>().OfType<DeclarationService>())
-                await declarations.Succeeded.WaitAsync(stoppingToken).ConfigureAwait(false);
-            await run(stoppingToken).ConfigureAwait(false);
-        }
     }
 }

@@ -8,6 +8,8 @@ internal sealed class DeclarationService(IAkkaKvClient client, AkkaKvDeclaration
 {
     private readonly TaskCompletionSource _succeeded = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    public IAkkaKvClient Client => client;
+
     /// <summary>Never completes after a failure, which stops the host.</summary>
     public Task Succeeded => _succeeded.Task;
 

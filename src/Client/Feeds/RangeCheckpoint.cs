@@ -1,72 +1,106 @@
 namespace AkkaKv.Protocol;
 
-/// <summary>The checkpoint of a range whose lock this worker holds. Thread-safe.</summary>
-internal sealed class RangeCheckpoint(FeedConsumer consumer, int range) : IDisposable
+/// <summary>The checkpoint of a range. Only the worker that has claimed it last can save it. Thread-safe.</summary>
+/// <remarks>Reading, creating and claiming throw <see cref="InvalidOperationException"/> if the consumer has other settings.</remarks>
+internal sealed class RangeCheckpoint(FeedConsumer consumer, int range)
 {
     private readonly string _key = ConsumerKeys.CheckpointOf(consumer.Name, range);
-    private readonly SemaphoreSlim _writing = new(1);
-    private volatile ConsumerCheckpoint _current = new(consumer.Prefix, consumer.Options.Ranges, Guid.NewGuid());
+    private readonly Lock _gate = new();
+    private volatile ConsumerCheckpoint? _current;
+
+    /// <summary>The state in the cluster; null if the outcome of the last write is unknown.</summary>
     private ConsumerCheckpoint? _stored;
 
-    /// <summary>The state that the next <see cref="SaveAsync"/> stores.</summary>
+    /// <summary>Each save waits for the one before it. Guarded by <see cref="_gate"/>.</summary>
+    private Task _lastSave = Task.CompletedTask;
+
+    /// <summary>The state that the next <see cref="SaveAsync"/> stores. The checkpoint must have been claimed.</summary>
     public ConsumerCheckpoint Current
     {
-        get => _current;
+        get => _current!;
         set => _current = value;
     }
 
-    /// <summary>Compares the stored checkpoint, if any, with the consumer's settings. It needs no lock, and changes nothing.</summary>
-    /// <exception cref="InvalidOperationException">The consumer exists with other settings.</exception>
-    public async Task VerifyAsync(CancellationToken cancellationToken)
+    /// <summary>Returns null if there is no checkpoint.</summary>
+    public async Task<ConsumerCheckpoint?> ReadAsync(CancellationToken cancellationToken)
     {
-        var reply = await consumer.Client.SendAsync(new Get(_key), cancellationToken).ConfigureAwait(false);
-        if (reply is Found { Versions: [var stored] }) Claimed(Current, stored.Value.ToArray());
+        var get = new Get(_key);
+        var reply = await consumer.Client.SendAsync(get, cancellationToken);
+        if (reply is RequestFailure failure) throw RequestBuilder.ExceptionOf(failure, get);
+        return reply is Found found ? Decode(found.Versions[0].Value.ToArray()) : null;
+    }
+
+    /// <summary>Stores the checkpoint without claiming it. A range that has started keeps its position.</summary>
+    /// <param name="token">Where the range starts; empty to start with the existing keys.</param>
+    /// <param name="cancellationToken">Stops the wait.</param>
+    public Task CreateAsync(string token, CancellationToken cancellationToken)
+    {
+        return consumer.Port.UpdateAsync(_key, Create, cancellationToken);
+
+        byte[] Create(byte[]? value)
+        {
+            var stored = Decode(value);
+            var next = stored.IsNew && token.Length > 0 ? stored with { Token = token, WaitingSince = null } : stored;
+            return next.Encode();
+        }
     }
 
     /// <summary>Reads the checkpoint, and keeps the range's earlier workers from changing it.</summary>
-    /// <exception cref="InvalidOperationException">The consumer exists with other settings.</exception>
-    public async Task ClaimAsync(CancellationToken cancellationToken)
+    /// <exception cref="OperationCanceledException">The lock has expired.</exception>
+    public async Task ClaimAsync(IRangeLock rangeLock, CancellationToken cancellationToken)
     {
-        var fresh = Current;
-        await consumer.UpdateAsync(_key, stored => (Current = Claimed(fresh, stored)).Encode(), cancellationToken).ConfigureAwait(false);
+        var owner = consumer.NewId();
+        await consumer.Port.UpdateAsync(_key, Claim, cancellationToken);
         _stored = Current;
+
+        byte[] Claim(byte[]? value)
+        {
+            // A worker that was paused would take the checkpoint from its successor.
+            if (!rangeLock.IsHeld) throw new OperationCanceledException("The lock expired before its checkpoint was claimed.");
+            Current = Decode(value) with { Owner = owner };
+            return Current.Encode();
+        }
     }
 
     /// <summary>Stores the current state if it has changed. Returns false if another worker has claimed the range.</summary>
-    public async Task<bool> SaveAsync(CancellationToken cancellationToken)
+    public Task<bool> SaveAsync(CancellationToken cancellationToken)
     {
-        await _writing.WaitAsync(cancellationToken).ConfigureAwait(false);
-        try
+        lock (_gate)
         {
-            var (next, isOwner) = (Current, true);
-            if (next == _stored) return true;
-            await consumer.UpdateAsync(_key, Replace, cancellationToken).ConfigureAwait(false);
-            if (isOwner) _stored = next;
-            return isOwner;
-
-            // A checkpoint that an operator has deleted is stored again.
-            byte[] Replace(byte[]? stored)
-            {
-                isOwner = stored is null || ConsumerCheckpoint.Decode(stored)?.Owner == next.Owner;
-                return isOwner ? next.Encode() : stored!;
-            }
-        }
-        finally
-        {
-            _writing.Release();
+            var save = SaveAfterAsync(_lastSave, cancellationToken);
+            _lastSave = save;
+            return save;
         }
     }
 
-    public void Dispose() => _writing.Dispose();
-
-    private ConsumerCheckpoint Claimed(ConsumerCheckpoint fresh, byte[]? value)
+    private async Task<bool> SaveAfterAsync(Task previous, CancellationToken cancellationToken)
     {
-        if (value is null) return fresh;
+        await previous.ConfigureAwait(FeedConsumer.IgnoreFailure);
+        var next = Current;
+        if (next == _stored) return true;
+        var isOwner = true;
+        _stored = null;
+        await consumer.Port.UpdateAsync(_key, Replace, cancellationToken);
+        if (isOwner) _stored = next;
+        return isOwner;
+
+        // A checkpoint that an operator has deleted is stored again.
+        byte[] Replace(byte[]? stored)
+        {
+            isOwner = stored is null || ConsumerCheckpoint.Decode(stored)?.Owner == next.Owner;
+            return isOwner ? next.Encode() : stored!;
+        }
+    }
+
+    /// <summary>Returns a new checkpoint for no value.</summary>
+    private ConsumerCheckpoint Decode(byte[]? value)
+    {
+        if (value is null) return new(consumer.Prefix, consumer.Options.Ranges, Guid.Empty) { WaitingSince = consumer.UnixSeconds };
         var next = $"Use another name, or stop the consumer and delete the keys under '{ConsumerKeys.Prefix}{consumer.Name}/'.";
         if (ConsumerCheckpoint.Decode(value) is not { } stored)
             throw new InvalidOperationException($"'{_key}' is not a checkpoint. {next}");
-        return (stored.Prefix, stored.Ranges) == (fresh.Prefix, fresh.Ranges)
-            ? stored with { Owner = fresh.Owner }
+        return (stored.Prefix, stored.Ranges) == (consumer.Prefix, consumer.Options.Ranges)
+            ? stored
             : throw new InvalidOperationException(
                 $"The consumer '{consumer.Name}' processes the prefix '{stored.Prefix}' in {stored.Ranges} ranges. {next}");
     }

@@ -13,7 +13,7 @@ internal sealed class WorkerRoster(FeedConsumer consumer)
 {
     private const int MissedRounds = 3;
 
-    private readonly string _id = Guid.NewGuid().ToString("N");
+    private readonly string _id = consumer.NewId().ToString("N");
 
     /// <summary>The lines of the other workers, and when each was first seen.</summary>
     private Dictionary<string, long> _seen = [];
@@ -24,15 +24,14 @@ internal sealed class WorkerRoster(FeedConsumer consumer)
     {
         var own = string.Create(CultureInfo.InvariantCulture, $"{_id} {++_beats}");
         List<string> workers = [];
-        await StoreAsync(others => workers = [.. others.Append(own).Order(StringComparer.Ordinal)], cancellationToken)
-            .ConfigureAwait(false);
+        await StoreAsync(others => workers = [.. others.Append(own).Order(StringComparer.Ordinal)], cancellationToken);
         var (share, remainder) = Math.DivRem(consumer.Options.Ranges, workers.Count);
         return workers.IndexOf(own) < remainder ? share + 1 : share;
     }
 
     public Task LeaveAsync(CancellationToken cancellationToken) => StoreAsync(others => others, cancellationToken);
 
-    private Task StoreAsync(Func<List<string>, List<string>> change, CancellationToken cancellationToken) => consumer.UpdateAsync(
+    private Task StoreAsync(Func<List<string>, List<string>> change, CancellationToken cancellationToken) => consumer.Port.UpdateAsync(
         ConsumerKeys.WorkersOf(consumer.Name), stored => Encoding.UTF8.GetBytes(string.Join('\n', change(LiveOthers(stored)))),
         cancellationToken);
 

@@ -29,14 +29,20 @@ internal static class ConsumerKeys
 /// <summary>How far a consumer has processed one range of tokens. It is stored as JSON.</summary>
 /// <param name="Prefix">The prefix that the consumer processes.</param>
 /// <param name="Ranges">The number of ranges that the consumer has.</param>
-/// <param name="Owner">The last worker that has held the range's lock. No other may update the checkpoint.</param>
+/// <param name="Owner">The last worker that has held the range's lock. No other may update the checkpoint. Empty for none.</param>
 internal sealed record ConsumerCheckpoint(string Prefix, int Ranges, Guid Owner)
 {
-    /// <summary>The resume token; empty if the range has not started, or is being reset.</summary>
+    /// <summary>The resume token; empty if the range has not started, or needs a reset.</summary>
     public string Token { get; init; } = "";
 
     /// <summary>True if the handler may have keys that no token accounts for.</summary>
     public bool NeedsReset { get; init; }
+
+    /// <summary>Since when the handler has lacked the range's existing keys, in Unix seconds; null once it has caught up.</summary>
+    public long? WaitingSince { get; init; }
+
+    /// <summary>True if the range has no position yet, and its handler has received no key.</summary>
+    public bool IsNew => Token.Length == 0 && !NeedsReset;
 
     /// <summary>Returns null if the value is not a checkpoint.</summary>
     public static ConsumerCheckpoint? Decode(ReadOnlyMemory<byte> value)
@@ -50,6 +56,7 @@ internal sealed record ConsumerCheckpoint(string Prefix, int Ranges, Guid Owner)
             {
                 Token = json.GetProperty("token").GetString() ?? "",
                 NeedsReset = json.GetProperty("needsReset").GetBoolean(),
+                WaitingSince = json.TryGetProperty("waitingSince", out var since) ? since.GetInt64() : null,
             };
         }
         catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
@@ -69,6 +76,7 @@ internal sealed record ConsumerCheckpoint(string Prefix, int Ranges, Guid Owner)
             json.WriteString("owner", Owner);
             json.WriteString("token", Token);
             json.WriteBoolean("needsReset", NeedsReset);
+            if (WaitingSince is { } since) json.WriteNumber("waitingSince", since);
             json.WriteEndObject();
         }
 

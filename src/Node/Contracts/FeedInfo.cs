@@ -29,7 +29,9 @@ internal sealed record ConsumerInfo
 
     public string Prefix { get; set; } = "";
 
-    [Description("The age of its oldest checkpoint. An idle consumer renews them every akkakv.watch.progress-interval.")]
+    [Description(
+        "The age of its oldest checkpoint, or the time for which a range has waited for its keys. An idle consumer renews its checkpoints "
+        + "every akkakv.watch.progress-interval.")]
     public double? LagSeconds { get; set; }
 
     [Description("The ranges that have not started, or are still listing their keys.")]

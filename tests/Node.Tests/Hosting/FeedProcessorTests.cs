@@ -65,7 +65,6 @@ public sealed class FeedProcessorTests
         }, new AkkaKvFeedOptions { Ranges = 1, StartsFromNow = true });
         using var host = builder.Build();
         await host.StartAsync();
-        await Eventually.HoldsAsync(() => _kinds.Contains(AkkaKvChangeKind.CaughtUp), "the consumer has started");
 
         await kv.PutAsync("item/new", 2);
 
@@ -75,7 +74,7 @@ public sealed class FeedProcessorTests
     }
 
     [Fact]
-    public async Task Worker_that_stops_during_its_first_batch_should_leave_a_reset_for_the_next()
+    public async Task Worker_that_stops_during_its_first_batch_should_leave_a_token_for_the_next()
     {
         await using var cluster = await StartAsync(nodes: 1);
         await using var kv = Connect(cluster);
@@ -83,11 +82,12 @@ public sealed class FeedProcessorTests
         var isHandling = new TaskCompletionSource();
         await using (new Worker(new AkkaKvFeedProcessor<int>(kv, "copy", "item/", HangAsync, new AkkaKvFeedOptions { Ranges = 1 })))
             await Eventually.CompletesAsync(isHandling.Task, "the handler runs");
+        await kv.DeleteAsync("item/1");
 
         await using var next = new Worker(new AkkaKvFeedProcessor<int>(kv, "copy", "item/", (batch, _) => ApplyAsync(batch), new() { Ranges = 1 }));
 
         await Eventually.HoldsAsync(() => _kinds.Contains(AkkaKvChangeKind.CaughtUp), "the listing is complete");
-        Assert.Equal([AkkaKvChangeKind.Reset, AkkaKvChangeKind.Put, AkkaKvChangeKind.CaughtUp], _kinds);
+        Assert.Equal([AkkaKvChangeKind.Delete, AkkaKvChangeKind.CaughtUp], _kinds.Distinct());
 
         Task HangAsync(AkkaKvFeedBatch<int> batch, CancellationToken stop)
         {
@@ -141,7 +141,7 @@ public sealed class FeedProcessorTests
         var metrics = (await cluster.Http.GetAsync("/metrics")).Text;
         Assert.Matches("akkakv_feed_consumer_lag_seconds{.*consumer=\"copy\",feed=\"item/\"", metrics);
         Assert.Matches("akkakv_feed_covered_seconds{.*feed=\"item/\".*} 3600", metrics);
-        var other = new AkkaKvFeedProcessor<int>(kv, "copy", "other/", (batch, _) => ApplyAsync(batch), Options);
+        var other = new AkkaKvFeedProcessor<int>(kv, "copy", "item/other/", (batch, _) => ApplyAsync(batch), Options);
         var roster = new Get(ConsumerKeys.WorkersOf("copy"));
         var version = Assert.IsType<Found>(await kv.SendAsync(roster)).Version;
 
@@ -150,20 +150,18 @@ public sealed class FeedProcessorTests
         Assert.Equal(version, Assert.IsType<Found>(await kv.SendAsync(roster)).Version);
     }
 
-    [Theory]
-    [InlineData("item/sub/", 0)]
-    [InlineData("other/", 1)]
-    public async Task Consumer_should_warn_if_no_feed_covers_its_prefix(string prefix, int warnings)
+    [Fact]
+    public async Task Consumer_should_start_only_if_a_feed_covers_its_prefix()
     {
         await using var cluster = await StartAsync(nodes: 1);
-        var log = new LogLines(LogLevel.Warning);
-        using var loggers = new LoggerFactory([log.AsProvider()]);
-        await using var kv = Connect(cluster, loggers);
+        await using var kv = Connect(cluster);
+        var uncovered = new AkkaKvFeedProcessor<int>(kv, "other", "other/", (batch, _) => ApplyAsync(batch), Options);
 
-        await using var worker = new Worker(new AkkaKvFeedProcessor<int>(kv, "copy", prefix, (batch, _) => ApplyAsync(batch), Options));
+        await using var worker = new Worker(new AkkaKvFeedProcessor<int>(kv, "copy", "item/sub/", (batch, _) => ApplyAsync(batch), Options));
+        var error = await Assert.ThrowsAsync<AkkaKvDeclarationException>(() => uncovered.RunAsync(default).WaitAsync(Eventually.Limit));
 
-        await Eventually.HoldsAsync(() => _kinds.Contains(AkkaKvChangeKind.CaughtUp), "the consumer has started");
-        Assert.Equal(warnings, log.Lines.Count(line => line.StartsWith($"No feed covers the prefix '{prefix}'", StringComparison.Ordinal)));
+        Assert.Equal(["akkakv cluster feed other/ 24h", "akkakv cluster commit"], error.Commands);
+        await Eventually.HoldsAsync(() => _kinds.Contains(AkkaKvChangeKind.CaughtUp), "the covered consumer has started");
     }
 
     [Fact]
@@ -180,11 +178,11 @@ public sealed class FeedProcessorTests
             LoggerFactory = loggers,
         });
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddSingleton(kv).AddAkkaKvFeedProcessor<int>("copy", "app/", (_, batch, _) => ApplyAsync(batch));
+        builder.Services.AddSingleton(kv).AddAkkaKvFeedProcessor<int>("copy", "item/", (_, batch, _) => ApplyAsync(batch));
 
         await Assert.ThrowsAsync<AkkaKvAccessException>(() => builder.Build().RunAsync().WaitAsync(Eventually.Limit));
 
-        Assert.Contains("The consumer 'copy' needs the read right to the prefix 'app/', and the write right to 'akkakv-consumers/copy/'.", log.Lines);
+        Assert.Contains("The consumer 'copy' needs the read right to the prefix 'item/', and the write right to 'akkakv-consumers/copy/'.", log.Lines);
     }
 
     [Fact]

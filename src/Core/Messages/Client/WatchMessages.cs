@@ -35,7 +35,10 @@ public sealed record WatchKeys : IWatchCommand
     /// <summary>True if no value with the prefix has a time to live, so that the node need not list it to learn of expiries.</summary>
     internal bool IgnoresExpiry { get; init; }
 
-    /// <summary>Limits the watch of a prefix to some of its keys. Releases up to 0.4.0 ignore it.</summary>
+    /// <summary>
+    /// Limits the watch of a prefix to the range of a feed's consumer, whose listings can be resumed at any point. Releases up to 0.4.0
+    /// ignore it.
+    /// </summary>
     internal KeyPart Part { get; init; }
 
     /// <summary>

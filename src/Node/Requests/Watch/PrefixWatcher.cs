@@ -9,6 +9,8 @@ namespace AkkaKv.Node;
 /// changes that it needs, it replays them from the members' logs: when it resumes, when it has fallen behind, and when a member subscribes
 /// again, joins or leaves. It is reset only if the logs lack them too.</para>
 /// <para>Between two pages of a listing it receives the events that have accumulated, so that its token keeps up with a busy prefix.</para>
+/// <para>The consumer of a feed can stop at any point of a listing. It therefore gets a token before the first key, and can also resume the
+/// listing after a reset.</para>
 /// </remarks>
 internal sealed class PrefixWatcher(WatchContext context, WatchTopic topic, WatchKeys request, ResumeToken? token, IWatchConsumer consumer)
     : Watcher(context, topic, request, consumer)
@@ -40,8 +42,11 @@ internal sealed class PrefixWatcher(WatchContext context, WatchTopic topic, Watc
     private bool _isJoined;
     private bool _isCaughtUp;
 
-    /// <summary>True during the listing after a reset, which cannot be resumed: the consumer finds deletions by what it omits.</summary>
+    /// <summary>True during a listing after a reset that cannot be resumed: the consumer finds deletions by what it omits.</summary>
     private bool _isResetting;
+
+    /// <summary>Only the consumers of feeds watch a part.</summary>
+    private bool IsFeedConsumer => !Request.Part.IsWhole;
 
     /// <summary>Restarts with a listing, unless the watcher has not joined yet.</summary>
     public void Reset(WatchResetReason reason)
@@ -124,19 +129,20 @@ internal sealed class PrefixWatcher(WatchContext context, WatchTopic topic, Watc
 
         (_joinedAt, _cursor, _eventsBeforePage, _version) = (Topic.Join(), Topic.Events.End, 0, Topic.Positions.Version);
         var isListing = _reset is not null || Request.IncludesExisting;
-        if (!isListing && !Request.IgnoresExpiry) Topic.TrackAllExpiries();
+        // A feed's consumer may hold keys from beyond its stored token, so the token must also cover their expiries.
+        if ((!isListing || IsFeedConsumer) && !Request.IgnoresExpiry) Topic.TrackAllExpiries();
         _position = Topic.StartOf(Request.Part) with { ListFrom = isListing ? ReadOnlyMemory<byte>.Empty : default(ReadOnlyMemory<byte>?) };
         if (_reset is { } reason)
         {
-            (_reset, _isResetting, _isCaughtUp) = (null, true, false);
+            (_reset, _isResetting, _isCaughtUp) = (null, !IsFeedConsumer, false);
             Context.Environment.Meters.WatchResets.Add(1, new KeyValuePair<string, object?>("reason", reason.ToString()));
             Send([new WatchReset(reason)]);
             return true;
         }
 
-        if (isListing) return false;
-        _isCaughtUp = true;
-        Send([CaughtUp]);
+        if (isListing && !IsFeedConsumer) return false;
+        _isCaughtUp = !isListing;
+        Send(isListing ? [] : [CaughtUp]);
         return true;
     }
 

@@ -10,7 +10,7 @@ internal sealed class FeedMonitor(NodeParts node)
     private const int PageLimit = 20;
 
     private readonly ThrottledRefresh _refresh = new(node.Context.Time, TimeSpan.FromSeconds(2));
-    private volatile IReadOnlyList<(string Consumer, ConsumerCheckpoint Checkpoint)> _checkpoints = [];
+    private volatile Dictionary<string, ConsumerProgress> _consumers = [];
 
     /// <summary>The feeds, with the checkpoints that were last read.</summary>
     public IReadOnlyList<FeedInfo> Describe(Ring ring)
@@ -18,8 +18,7 @@ internal sealed class FeedMonitor(NodeParts node)
         if (ring.Document.Feeds.IsEmpty) return [];
         var now = node.Context.Time.GetUtcNow().ToUnixTimeMilliseconds();
         var sizes = node.Disk.Changes.FeedSizes.ToDictionary(size => size.Feed);
-        var consumers = _checkpoints.GroupBy(entry => entry.Consumer, entry => entry.Checkpoint)
-            .Select(consumer => Describe(consumer.Key, [.. consumer], ring, now))
+        var consumers = _consumers.Select(consumer => consumer.Value.Describe(consumer.Key, now / 1_000))
             .ToLookup(consumer => ring.Document.Feeds
                 .Where(feed => feed.Covers(Encoding.UTF8.GetBytes(consumer.Prefix))).MaxBy(feed => feed.Retention)?.Id);
         return
@@ -64,21 +63,6 @@ internal sealed class FeedMonitor(NodeParts node)
         };
     }
 
-    private static ConsumerInfo Describe(string name, List<ConsumerCheckpoint> checkpoints, Ring ring, long now)
-    {
-        var (prefix, ranges) = (checkpoints[0].Prefix, checkpoints[0].Ranges);
-        var filter = new KeyFilter(Encoding.UTF8.GetBytes(prefix), IsPrefix: true);
-        var tokens = checkpoints.Select(checkpoint => ResumeToken.Parse(checkpoint.Token, ring.Document.ClusterId, filter))
-            .OfType<PrefixToken>().ToList();
-        return new ConsumerInfo
-        {
-            Name = name,
-            Prefix = prefix,
-            LagSeconds = tokens.Count > 0 ? Math.Max(0, (now / 1_000) - tokens.Min(token => token.DeliveredThrough)) : null,
-            ListingRanges = Math.Max(0, ranges - tokens.Count(token => token.ListFrom is null)),
-        };
-    }
-
     private IReadOnlyList<FeedInfo> Current() => node.Context.Ring is { } ring ? Describe(ring) : [];
 
     private IEnumerable<Measurement<double>> Lags()
@@ -96,7 +80,7 @@ internal sealed class FeedMonitor(NodeParts node)
     private async Task ReadAsync()
     {
         var request = new ListKeys(ConsumerKeys.Prefix) { IsFromNode = true };
-        List<(string, ConsumerCheckpoint)> checkpoints = [];
+        List<(string Consumer, ConsumerCheckpoint Checkpoint)> checkpoints = [];
         for (var pages = 0; pages < PageLimit && (pages == 0 || !request.From.IsEmpty); pages++)
         {
             var reply = await node.Traffic.Router.AskAsync(request, node.Context.Settings.RequestTimeout).ConfigureAwait(false);
@@ -110,6 +94,10 @@ internal sealed class FeedMonitor(NodeParts node)
             request = request with { From = page.Next };
         }
 
-        _checkpoints = checkpoints;
+        var cluster = node.Context.Ring!.Document.ClusterId;
+        var now = node.Context.Time.GetUtcNow().ToUnixTimeSeconds();
+        _consumers = checkpoints.GroupBy(entry => entry.Consumer, entry => entry.Checkpoint).ToDictionary(
+            consumer => consumer.Key,
+            consumer => ConsumerProgress.Of([.. consumer], cluster, now, _consumers.GetValueOrDefault(consumer.Key)));
     }
 }
