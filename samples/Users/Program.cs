@@ -5,7 +5,17 @@ var builder = WebApplication.CreateBuilder(args);
 builder.Services.AddAkkaKvClient("kv", kv => kv.Serializer = AkkaKvSerializer.Json(UserJson.Default.Options));
 var app = builder.Build();
 app.MapGet("/users/{id}", async (string id, IAkkaKvClient kv, CancellationToken stop) =>
-    await kv.GetValueAsync<User>($"user/{id}", stop) is { } user ? Results.Ok(user) : Results.NotFound());
+{
+    try
+    {
+        return await kv.GetValueAsync<User>($"user/{id}", stop) is { } user ? Results.Ok(user) : Results.NotFound();
+    }
+    catch (AkkaKvSiblingsException e)
+    {
+        // The user was changed on both sides of a partition. The caller merges the versions, and puts the result.
+        return Results.Conflict(e.Siblings);
+    }
+});
 app.MapPut("/users/{id}", async (string id, User user, IAkkaKvClient kv, CancellationToken stop) =>
     Results.Ok((await kv.PutAsync($"user/{id}", user, stop)).ETag));
 app.MapHealthChecks("/health");

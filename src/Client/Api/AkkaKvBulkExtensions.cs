@@ -8,6 +8,7 @@ public static class AkkaKvBulkExtensions
     extension(IAkkaKvClient client)
     {
         /// <summary>Reads any number of keys. The result contains only the keys that have a value.</summary>
+        /// <exception cref="AkkaKvSiblingsException">A key has different concurrent values that the type cannot merge.</exception>
         /// <exception cref="AkkaKvRequestException">One of the keys could not be read.</exception>
         public Task<IReadOnlyDictionary<string, T>> GetManyAsync<T>(
             IEnumerable<string> keys, CancellationToken cancellationToken = default) =>

@@ -50,14 +50,14 @@ public sealed class AkkaKvChange<T>
     };
 
     /// <summary>
-    /// The key's state, which has a value only for a put. It is decoded on first use, so an invalid value does not end the watch.
+    /// The key's state, which has a value only for a put. The value is decoded on first use, so an invalid one does not end the watch.
     /// </summary>
-    /// <exception cref="AkkaKvRequestException">The value is not a valid <typeparamref name="T"/>.</exception>
     public AkkaKvEntry<T> Entry => field ??= _event is KeyChanged changed
-        ? new AkkaKvEntry<T>(changed.Key, changed.Row, _serializer)
+        ? new AkkaKvEntry<T>(changed.Key, changed.Row, _serializer, decodesOnUse: true)
         : new AkkaKvEntry<T>(KeyBytes, default);
 
     /// <summary>The value of a put; the default for the other kinds.</summary>
+    /// <exception cref="AkkaKvSiblingsException">The key has different concurrent values that the type cannot merge.</exception>
     /// <exception cref="AkkaKvRequestException">The value is not a valid <typeparamref name="T"/>.</exception>
     public T? Value => Entry.Value;
 

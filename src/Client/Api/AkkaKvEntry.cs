@@ -6,9 +6,9 @@ namespace AkkaKv;
 /// <typeparam name="T">The type of the value.</typeparam>
 public sealed class AkkaKvEntry<T>
 {
-    private static readonly Lazy<Decoded> None = new(new Decoded([], default));
-
-    private readonly Lazy<Decoded> _values = None;
+    // Both are null if the key has no value.
+    private readonly Lazy<DecodedSiblings<T>>? _siblings;
+    private readonly Lazy<Resolved>? _resolved;
 
     /// <summary>An entry without a value.</summary>
     internal AkkaKvEntry(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> context) => (KeyBytes, Context, ETag) = (key, context, "");
@@ -18,7 +18,10 @@ public sealed class AkkaKvEntry<T>
     {
         (KeyBytes, Context, ETag, Exists) = (key, found.Context, found.ETag, found.Versions.Any(version => !version.IsDeleted));
         IsSloppy = found.IsSloppy;
-        _values = decodesOnUse ? new(() => Decode(key, found, serializer)) : new(Decode(key, found, serializer));
+        _siblings = decodesOnUse
+            ? new(() => new DecodedSiblings<T>(key, found, serializer))
+            : new(new DecodedSiblings<T>(key, found, serializer));
+        _resolved = new(() => new Resolved(_siblings.Value.Resolve()));
         if (SiblingOrder.LastToExpire(found)?.ExpiresAtUnixMilliseconds is { } end)
             ExpiresAt = DateTimeOffset.FromUnixTimeMilliseconds(end);
     }
@@ -35,20 +38,18 @@ public sealed class AkkaKvEntry<T>
     /// <summary>True if the key has a value.</summary>
     public bool Exists { get; }
 
-    /// <summary>
-    /// The value, or the default if there is none. Siblings are merged if the type implements <see cref="IMergeable{T}"/>; otherwise the
-    /// last write wins.
-    /// </summary>
+    /// <summary>The value, or the default if there is none. Siblings are merged with <see cref="IMergeable{T}"/>.</summary>
+    /// <exception cref="AkkaKvSiblingsException">The <see cref="Siblings"/> differ, and the type cannot merge them.</exception>
     /// <exception cref="AkkaKvRequestException">
     /// The entry is from a watch or a listing, and is not a valid <typeparamref name="T"/>.
     /// </exception>
-    public T? Value => _values.Value.Merged;
+    public T? Value => _resolved is null ? default : _resolved.Value.Value;
 
     /// <summary>The concurrent values, oldest first. Usually there is only one.</summary>
     /// <exception cref="AkkaKvRequestException">
     /// The entry is from a watch or a listing, and is not a valid <typeparamref name="T"/>.
     /// </exception>
-    public IReadOnlyList<T> Siblings => _values.Value.Siblings;
+    public IReadOnlyList<T> Siblings => _siblings?.Value.Values ?? [];
 
     /// <summary>Changes with every write; empty if the key has no value. Pass it as <see cref="AkkaKvWriteOptions.IfMatch"/>.</summary>
     public string ETag { get; }
@@ -65,11 +66,6 @@ public sealed class AkkaKvEntry<T>
     /// <summary>True if too few of the key's owners responded (a sloppy quorum), so the value, or its absence, may be stale.</summary>
     public bool IsSloppy { get; internal init; }
 
-    private static Decoded Decode(ReadOnlyMemory<byte> key, Found found, AkkaKvSerializer serializer)
-    {
-        var siblings = SiblingOrder.Values<T>(found, key, serializer);
-        return new Decoded(siblings, SiblingOrder.Merged(siblings));
-    }
-
-    private readonly record struct Decoded(T[] Siblings, T? Merged);
+    /// <summary>With trimming, <see cref="Lazy{T}"/> accepts only a type that has a parameterless constructor.</summary>
+    private readonly record struct Resolved(T Value);
 }

@@ -37,6 +37,26 @@ public sealed class AkkaKvPreconditionException(RequestFailure failure, string? 
 /// <param name="key">The key; null if the request had none.</param>
 public sealed class AkkaKvAccessException(RequestFailure failure, string? key = null) : AkkaKvException(failure, key);
 
+/// <summary>
+/// The key has different concurrent values (siblings), and the requested type cannot merge them. Nothing was written. Merge
+/// <see cref="Siblings"/>, and put the result with <see cref="Context"/>.
+/// </summary>
+public sealed class AkkaKvSiblingsException : AkkaKvException
+{
+    internal AkkaKvSiblingsException(RequestFailure failure, string key, IReadOnlyList<object?> siblings, ReadOnlyMemory<byte> context)
+        : base(failure, key)
+    {
+        Siblings = siblings;
+        Context = context;
+    }
+
+    /// <summary>The values, oldest first, as the requested type. Those of a read of a counter, set or map are byte arrays.</summary>
+    public IReadOnlyList<object?> Siblings { get; }
+
+    /// <summary>As <see cref="AkkaKvWriteOptions.Context"/>, makes a write replace exactly these values.</summary>
+    public ReadOnlyMemory<byte> Context { get; }
+}
+
 /// <summary>The request timed out. A write may have taken effect, or may do so later.</summary>
 /// <param name="failure">The failure.</param>
 /// <param name="key">The key; null if the request had none.</param>

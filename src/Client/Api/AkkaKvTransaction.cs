@@ -43,7 +43,7 @@ public sealed class AkkaKvTransaction
         _buffer.Write(new Put(KeyText.ToBytes(key), bytes.ToArray()) { ContentType = contentType, TimeToLive = timeToLive });
     }
 
-    /// <summary>Reads a key and changes its value. The key keeps its expiry, and a counter, set, map or Redis hash its type.</summary>
+    /// <summary>Reads a key and changes its value. The key keeps its expiry, its content type and its unknown JSON members.</summary>
     /// <param name="key">The key.</param>
     /// <param name="change">Computes the new value from the current one, or from the default if there is none.</param>
     /// <param name="timeToLive">Replaces the expiry; null to keep it.</param>
@@ -56,7 +56,7 @@ public sealed class AkkaKvTransaction
         await _buffer.UpdateAsync(keyBytes, current =>
         {
             changed = change(Decode<T>(current));
-            var put = WithValue(current ?? new Put(keyBytes, default), changed);
+            var put = WithValue(keyBytes, current, changed);
             return timeToLive is null ? put : put with { TimeToLive = timeToLive, ExpiresAtUnixMilliseconds = null };
         }).ConfigureAwait(false);
         return changed;
@@ -82,14 +82,12 @@ public sealed class AkkaKvTransaction
     private T? Decode<T>(Put? value) =>
         value is null ? default : ValueCodec.Decode<T>(_options.Serializer, value.Key, value.Value.ToArray(), value.ContentType);
 
-    /// <summary>Strings and bytes have no content type of their own, so they keep the key's.</summary>
-    private Put WithValue<T>(Put current, T value)
+    private Put WithValue<T>(ReadOnlyMemory<byte> key, Put? current, T value)
     {
+        var (bytes, contentType) = ValueUpdate.Encode(_options.Serializer, current, value);
+        if (current is null) return new Put(key, bytes.ToArray()) { ContentType = contentType };
         if (MergeableTypes.Of(current.ContentType) is { } type)
-            return current with { Value = MergeableValues.Encode(_options.Serializer, KeyText.Of(current.Key), type, value) };
-        if (HashValue.IsHash(current.ContentType))
-            return current with { Value = ValueCodec.EncodeHash(_options.Serializer, value, current.Value).ToArray() };
-        var (bytes, contentType) = ValueCodec.Encode(_options.Serializer, value);
-        return current with { Value = bytes.ToArray(), ContentType = contentType.Length > 0 ? contentType : current.ContentType };
+            return current with { Value = MergeableValues.Encode<T>(KeyText.Of(key), type, bytes) };
+        return current with { Value = bytes.ToArray(), ContentType = contentType };
     }
 }

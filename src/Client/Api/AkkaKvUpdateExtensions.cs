@@ -6,8 +6,10 @@ namespace AkkaKv;
 /// <summary>Read-modify-write operations.</summary>
 /// <remarks>
 /// <para>Strong keys need no merge function. If an ordinary key has concurrent values (siblings), an update merges them with the given
-/// function or with <see cref="IMergeable{T}"/>. With neither, it throws <see cref="AkkaKvRequestException"/> and leaves them in
-/// place.</para>
+/// function or with <see cref="IMergeable{T}"/>. With neither, it throws <see cref="AkkaKvSiblingsException"/> if they differ, and
+/// leaves them in place.</para>
+/// <para>An update of a JSON document writes only what the function has changed. The members that the type lacks and the spelling of names
+/// are kept at any depth.</para>
 /// <para>An update that can merge siblings also works while most of an ordinary key's replicas are down. It may then miss the writes of
 /// other clients, which remain as siblings. Set <see cref="AkkaKvWriteOptions.IsStrict"/> to make it fail instead.</para>
 /// </remarks>

@@ -9,7 +9,8 @@ public static class AkkaKvValueTypeExtensions
 {
     extension(IAkkaKvClient client)
     {
-        /// <summary>Returns a key's value, or null if it has none. Siblings are merged as in <see cref="AkkaKvEntry{T}.Value"/>.</summary>
+        /// <summary>Returns a key's value, or null if it has none. Siblings are merged with <see cref="IMergeable{T}"/>.</summary>
+        /// <exception cref="AkkaKvSiblingsException">The key has different concurrent values that the type cannot merge.</exception>
         /// <exception cref="AkkaKvRequestException">The key could not be read.</exception>
         public Task<T?> GetValueAsync<T>(string key, CancellationToken cancellationToken = default)
             where T : struct =>
@@ -22,8 +23,7 @@ public static class AkkaKvValueTypeExtensions
         {
             var get = RequestBuilder.Get(KeyText.ToBytes(key), options, omitsMetadata: true);
             return await RequestBuilder.SendAsync(client, get, cancellationToken).ConfigureAwait(false) is Found found
-                && SiblingOrder.Values<T>(found, get.Key, client.Options.Serializer) is [_, ..] values
-                ? SiblingOrder.Merged(values)
+                ? new DecodedSiblings<T>(get.Key, found, client.Options.Serializer).Resolve()
                 : null;
         }
     }

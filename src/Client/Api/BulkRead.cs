@@ -22,8 +22,7 @@ internal static class BulkRead
                 // A multi-key response has a size limit. Read any value that did not fit separately.
                 var alone = reply is AnswerTooLarge ? await client.SendAsync(get, cancellationToken).ConfigureAwait(false) : reply;
                 if (alone is RequestFailure failure) throw RequestBuilder.ExceptionOf(failure, get);
-                if (alone is Found found)
-                    values.Add(key, SiblingOrder.Merged(SiblingOrder.Values<T>(found, get.Key, client.Options.Serializer)));
+                if (alone is Found found) values.Add(key, new DecodedSiblings<T>(get.Key, found, client.Options.Serializer).Resolve());
             }
         }
 

@@ -17,31 +17,34 @@ internal sealed class JsonValueSerializer(JsonSerializerOptions options, bool is
     public override string ContentType => "application/json";
 
     /// <inheritdoc/>
-    public override void Serialize<T>(IBufferWriter<byte> target, T value)
-    {
-        var write = _json.WriteOptions;
-        using var json = new Utf8JsonWriter(
-            target, new JsonWriterOptions { Encoder = write.Encoder, Indented = write.WriteIndented, SkipValidation = true });
-        using var scope = BackReferences.Enter();
-        JsonSerializer.Serialize(json, value, InfoOf<T>(write));
-    }
+    public override void Serialize<T>(IBufferWriter<byte> target, T value) => Serialize(target, value, _json.WriteOptions);
+
+    /// <summary>Writes the same JSON, even if it loses data.</summary>
+    public void SerializeUnchecked<T>(IBufferWriter<byte> target, T value) => Serialize(target, value, _json.ReadOptions);
 
     /// <inheritdoc/>
     public override T Deserialize<T>(ReadOnlySpan<byte> source)
     {
-        var contract = InfoOf<T>(_json.ReadOptions);
+        var contract = ContractOf<T>();
         return JsonSerializer.Deserialize(_json.AlignNames(source, contract), contract)!;
     }
 
-    /// <summary>Reads a Redis hash.</summary>
-    public T DeserializeHash<T>(ReadOnlyMemory<byte> hash) => Deserialize<T>(HashMapping.ToJson(hash, InfoOf<T>(_json.ReadOptions)).Span);
+    /// <summary>The contract by which a type is read.</summary>
+    public JsonTypeInfo<T> ContractOf<T>() => InfoOf<T>(_json.ReadOptions);
 
-    /// <summary>Writes a value into a Redis hash, and returns the new hash.</summary>
-    public byte[] SerializeHash<T>(T value, ReadOnlyMemory<byte> hash)
+    /// <summary>Returns a copy of a document, with the names by which a type reads its members.</summary>
+    public byte[] AlignNames<T>(ReadOnlySpan<byte> json) => _json.AlignNames(json, ContractOf<T>()).ToArray();
+
+    /// <summary>Returns the JSON from which a type reads a Redis hash.</summary>
+    public ReadOnlyMemory<byte> HashToJson<T>(ReadOnlyMemory<byte> hash) => HashMapping.ToJson(hash, ContractOf<T>());
+
+    /// <summary>Writes a type's JSON into a Redis hash, and returns the new hash.</summary>
+    public byte[] JsonToHash<T>(ReadOnlyMemory<byte> json, ReadOnlyMemory<byte> hash)
     {
-        var json = new ArrayBufferWriter<byte>();
-        Serialize(json, value);
-        return HashMapping.FromJson(json.WrittenMemory, InfoOf<T>(_json.ReadOptions), hash);
+        // The hash has its own spelling of the outermost names.
+        if (JsonTree.TryParse(json, AlignNames<T>(json.Span)) is { Kind: JsonValueKind.Object } document)
+            json = JsonTree.ObjectOf(document.Members.Select(member => member with { StoredName = member.Name })).ToUtf8();
+        return HashMapping.FromJson(json, ContractOf<T>(), hash);
     }
 
     /// <summary>Writes a value as its runtime type. Returns null if no metadata was generated for that type.</summary>
@@ -55,6 +58,14 @@ internal sealed class JsonValueSerializer(JsonSerializerOptions options, bool is
     public static string MissingMetadata(Type type) =>
         $"No JSON metadata was generated for {type}. Add [JsonSerializable(typeof({type.Name}))] to a "
         + "JsonSerializerContext, and set AkkaKvOptions.Serializer = AkkaKvSerializer.Json(ThatContext.Default.Options).";
+
+    private static void Serialize<T>(IBufferWriter<byte> target, T value, JsonSerializerOptions options)
+    {
+        using var json = new Utf8JsonWriter(
+            target, new JsonWriterOptions { Encoder = options.Encoder, Indented = options.WriteIndented, SkipValidation = true });
+        using var scope = BackReferences.Enter();
+        JsonSerializer.Serialize(json, value, InfoOf<T>(options));
+    }
 
     private static JsonTypeInfo<T> InfoOf<T>(JsonSerializerOptions options)
     {

@@ -11,21 +11,20 @@ internal static class MergeableValues
     public static MapField Field<T>(AkkaKvSerializer serializer, string name, T value)
     {
         ArgumentNullException.ThrowIfNull(name);
-        ValueCodec.RejectTask(value);
+        ValueCodec.RejectNonValue(value);
         var json = new ArrayBufferWriter<byte>();
         ValueCodec.JsonOf(serializer).Serialize(json, value);
         return new MapField(name, json.WrittenMemory);
     }
 
-    /// <summary>Any plain integer is a counter, unless a concurrent value differs from it.</summary>
+    /// <summary>Any plain integer is a counter.</summary>
     public static long Counter(string key, ClientReply read)
     {
         if (read is not Found found) return 0;
-        var values = found.Versions.Where(version => !version.IsDeleted).ToList();
-        var counter = values.Find(version => version.ContentType == MergeableContentTypes.Counter);
-        var numbers = (counter is null ? values : [counter]).Select(version => NumberText.Parse(version.Value.Span)).Distinct().ToList();
-        if (numbers is [{ } number]) return number;
-        if (counter is null || !MergeableJson.TryParseNumber(counter.Value.Span, out _)) throw Mismatch(key, found, MergeableType.Counter);
+        var value = OnlyValue(key, found, MergeableType.Counter);
+        if (NumberText.Parse(value.Value.Span) is { } number) return number;
+        if (value.ContentType != MergeableContentTypes.Counter || !MergeableJson.TryParseNumber(value.Value.Span, out _))
+            throw Mismatch(key, value, MergeableType.Counter);
         throw new AkkaKvException(new UnfitValue(UnfitValueReason.Overflow), key)
         {
             Detail = "Concurrent additions have taken the counter beyond 64 bits. Read it with GetValueAsync<decimal>.",
@@ -50,11 +49,10 @@ internal static class MergeableValues
         return fields;
     }
 
-    /// <summary>Encodes the new value of a strong counter, set or map, so that it remains one.</summary>
+    /// <summary>Converts the new JSON of a strong counter, set or map, so that it remains one.</summary>
     /// <exception cref="AkkaKvException">The value does not have that type.</exception>
-    public static byte[] Encode<T>(AkkaKvSerializer serializer, string key, MergeableType type, T value)
+    public static byte[] Encode<T>(string key, MergeableType type, ReadOnlyMemory<byte> json)
     {
-        var (json, _) = ValueCodec.Encode(ValueCodec.JsonOf(serializer), value);
         if (MergeableJson.TryParse(type, json, default, default) is { } state) return MergeableJson.Render(state);
         var reason = $"The key holds a value of type {type.ContentType()}, but the JSON of the new {typeof(T)} is not valid for that type. "
             + "A counter is an integer, a set is an array of strings, and a map is an object. To change the type, use Put.";
@@ -72,17 +70,27 @@ internal static class MergeableValues
         throw new AkkaKvException(new BadRequest(reason), key);
     }
 
-    /// <summary>Returns null if the key has no value. Siblings of other types are ignored.</summary>
+    /// <summary>Returns null if the key has no value.</summary>
     private static JsonDocument? Parse(string key, ClientReply read, MergeableType type)
     {
         if (read is not Found found) return null;
-        var value = found.Versions.Where(version => !version.IsDeleted && version.ContentType == type.ContentType())
-            .MaxBy(version => version.WrittenAt);
-        return value is null ? throw Mismatch(key, found, type) : JsonDocument.Parse(value.Value);
+        var value = OnlyValue(key, found, type);
+        return value.ContentType == type.ContentType() ? JsonDocument.Parse(value.Value) : throw Mismatch(key, value, type);
     }
 
-    private static AkkaKvException Mismatch(string key, Found found, MergeableType type) =>
-        new(type.MismatchWith([.. found.Versions.Where(version => !version.IsDeleted).Select(version => version.ContentType)]), key);
+    /// <summary>The cluster merges values of one type, so any sibling has another.</summary>
+    private static VersionedValue OnlyValue(string key, Found found, MergeableType type)
+    {
+        var values = SiblingOrder.Values(found);
+        if (Array.TrueForAll(values, value => value.Value.Span.SequenceEqual(values[0].Value.Span)))
+            return Array.Find(values, value => value.ContentType == type.ContentType()) ?? values[0];
+        throw new DecodedSiblings<byte[]>(KeyText.ToBytes(key), found, AkkaKvSerializer.Default).Conflict(
+            "which the cluster cannot merge. Read them with GetEntryAsync<string>, and put their merged JSON with the content type "
+            + $"{type.ContentType()}, or delete the key.");
+    }
+
+    private static AkkaKvException Mismatch(string key, VersionedValue value, MergeableType type) =>
+        new(type.MismatchWith([value.ContentType]), key);
 
     private static T ValueOf<T>(AkkaKvSerializer serializer, string key, JsonProperty field)
     {
@@ -90,7 +98,7 @@ internal static class MergeableValues
         {
             return ValueCodec.JsonOf(serializer).Deserialize<T>(Encoding.UTF8.GetBytes(field.Value.GetRawText()));
         }
-        catch (JsonException e)
+        catch (Exception e) when (e is not OutOfMemoryException)
         {
             var reason = $"The field '{field.Name}' cannot be read as {typeof(T)}: {e.Message} Read the fields as JsonElement.";
             throw new AkkaKvException(new BadRequest(reason), key, e);

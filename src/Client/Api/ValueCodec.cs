@@ -14,7 +14,7 @@ internal static class ValueCodec
     /// <exception cref="ArgumentException">The value is null, an unawaited task, or a string that is not valid Unicode.</exception>
     public static (ReadOnlyMemory<byte> Bytes, string ContentType) Encode<T>(AkkaKvSerializer serializer, T value)
     {
-        RejectTask(value);
+        RejectNonValue(value);
         switch (value)
         {
             case null:
@@ -37,16 +37,16 @@ internal static class ValueCodec
     }
 
     /// <exception cref="ArgumentException">The value is an unawaited task.</exception>
-    public static void RejectTask<T>(T value)
+    /// <exception cref="NotSupportedException">The value is one of the client's own objects.</exception>
+    public static void RejectNonValue<T>(T value)
     {
-        if (value is Task or ValueTask) throw new ArgumentException("The value is a task. Await it, and store its result.", nameof(value));
+        if (value is null or string or byte[]) return;
+        var type = value.GetType();
+        if (ClientTypes.IsTask(type)) throw new ArgumentException("The value is a task. Await it, and store its result.", nameof(value));
+        if (!ClientTypes.Contains(type)) return;
+        throw new NotSupportedException(
+            $"{type} is a type of the client, not a value. For an entry or a result, pass its Value. Pass options after the value.");
     }
-
-    /// <summary>Encodes the new value of a Redis hash.</summary>
-    public static ReadOnlyMemory<byte> EncodeHash<T>(AkkaKvSerializer serializer, T value, ReadOnlyMemory<byte> hash) =>
-        value is null or Task or ValueTask or string or byte[] or ReadOnlyMemory<byte> or Memory<byte> or ArraySegment<byte>
-            ? Encode(serializer, value).Bytes
-            : JsonOf(serializer).SerializeHash(value, hash);
 
     /// <summary>Decodes a value.</summary>
     /// <exception cref="AkkaKvException">The bytes are not a valid <typeparamref name="T"/>.</exception>
@@ -61,10 +61,12 @@ internal static class ValueCodec
             if (!Is<T, JsonElement>() && contentType.StartsWith("application/vnd.akkakv.collection.", StringComparison.Ordinal))
                 throw new FormatException("The key holds a Redis collection, and a read returns only its summary.");
             if (MergeableTypes.Of(contentType) is not null) return JsonOf(serializer).Deserialize<T>(bytes.Span);
-            return HashValue.IsHash(contentType) ? JsonOf(serializer).DeserializeHash<T>(bytes) : serializer.Deserialize<T>(bytes.Span);
+            if (!HashValue.IsHash(contentType)) return serializer.Deserialize<T>(bytes.Span);
+            return JsonOf(serializer).Deserialize<T>(JsonOf(serializer).HashToJson<T>(bytes).Span);
         }
-        catch (Exception e) when (e is JsonException or DecoderFallbackException or FormatException or InvalidDataException)
+        catch (Exception e) when (e is not OutOfMemoryException)
         {
+            // The application's constructors, setters and serializer can throw anything.
             throw new AkkaKvException(
                 new BadRequest($"The value cannot be read as {typeof(T)}: {e.Message} Read it as the type that was stored, or as byte[]."),
                 KeyText.Of(key),
@@ -98,7 +100,11 @@ internal static class ValueCodec
     private static bool StoresBuffersUnchanged<T>(AkkaKvSerializer serializer) =>
         IsBuffer<T>() && serializer is not ({ ContentType: "" } or JsonValueSerializer { IsPlain: true });
 
-    private static bool IsBuffer<T>() => Is<T, Memory<byte>>() || Is<T, ArraySegment<byte>>();
+    /// <summary>True for the types that are read as the stored bytes.</summary>
+    public static bool IsRaw<T>() =>
+        typeof(T) == typeof(string) || typeof(T) == typeof(byte[]) || Is<T, ReadOnlyMemory<byte>>() || IsBuffer<T>();
+
+    public static bool IsBuffer<T>() => Is<T, Memory<byte>>() || Is<T, ArraySegment<byte>>();
 
     private static bool Is<T, TStruct>()
         where TStruct : struct => typeof(T) == typeof(TStruct) || typeof(T) == typeof(TStruct?);

@@ -16,12 +16,14 @@ internal sealed class DataLossCheck
     private readonly JsonTypeInfo _contract;
     private readonly JsonSerializerOptions _readOptions;
     private readonly bool _hasOnlyPrivateState;
+    private readonly string? _attributeProblem;
     private readonly string[] _unsettableProperties;
     private readonly ConcurrentDictionary<Type, string?> _lostMemberByDerivedType = new();
 
     private DataLossCheck(JsonTypeInfo contract, JsonSerializerOptions readOptions)
     {
         (_contract, _readOptions) = (contract, readOptions);
+        _attributeProblem = ForeignAttributes.FindProblem(contract);
         var hasPrivateState = TypeMembers.HasPrivateState(contract.Type);
         _hasOnlyPrivateState = hasPrivateState && contract.Properties.Count == 0;
         var members = contract.Properties.Select(property => TypeMembers.MemberOf(contract, property)?.Name);
@@ -52,6 +54,8 @@ internal sealed class DataLossCheck
             throw new NotSupportedException(
                 $"{actual} loses {member} when it is stored as {declared}. Use its own type, or add [JsonDerivedType] to the base type.");
         }
+
+        if (_attributeProblem is not null) throw new NotSupportedException(_attributeProblem);
 
         if (_hasOnlyPrivateState)
             throw new NotSupportedException($"{declared} loses its content as JSON. Add public properties or a JsonConverter.");

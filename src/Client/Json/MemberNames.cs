@@ -105,7 +105,7 @@ internal sealed class MemberNames(JsonSerializerOptions options)
     }
 
     /// <summary>Ignores case and separators. A leading separator usually marks metadata, such as <c>_id</c>, so it counts.</summary>
-    private static string Fold(string name) =>
+    public static string Fold(string name) =>
         string.Concat(name.Where((letter, index) => index == 0 || letter is not ('_' or '-'))).ToUpperInvariant();
 
     private static Member[] MembersOf(JsonTypeInfo contract)

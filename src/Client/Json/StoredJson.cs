@@ -26,6 +26,10 @@ internal sealed class StoredJson
         }
 
         var withFields = new JsonSerializerOptions(options) { IncludeFields = true };
+#if NET9_0_OR_GREATER
+        // Other writers do not put the type discriminator first.
+        withFields.AllowOutOfOrderMetadataProperties = true;
+#endif
         if (!options.IncludeFields)
         {
             resolver = new FieldResolver(resolver);

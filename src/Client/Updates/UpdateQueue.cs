@@ -47,42 +47,39 @@ internal sealed class UpdateQueue(IAkkaKvClient client)
         WriteRequest? Apply(ClientReply read, WriteRequest? previous)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            var (exists, value) = Decode(read, previous);
-            result = decide(value, new AkkaKvUpdate<T>(exists, value))
+            var current = Decode(read, previous);
+            var value = Merge(current);
+            result = decide(value, new AkkaKvUpdate<T>(current is not null, value))
                 ?? throw new InvalidOperationException("The update function returned null. Return the result of Put, Delete or Abort.");
             if (result.Action == AkkaKvUpdateAction.Abort)
             {
                 // The function may have modified its copy.
-                result = new(AkkaKvUpdateAction.Abort, Decode(read, previous).Value);
+                result = new(AkkaKvUpdateAction.Abort, Merge(Decode(read, previous)));
                 return null;
             }
 
             if (result.Action == AkkaKvUpdateAction.Delete)
                 return new Delete(keyBytes) { W = options.Consistency, IsStrict = options.IsStrict, Timeout = options.Timeout };
             if (previous is null) MergeableValues.RejectReplacement(key, read);
-            if (HashOf(read, previous) is not { } hash) return RequestBuilder.Put(client, keyBytes, result.Value, options);
-            var put = RequestBuilder.Put(client, keyBytes, ValueCodec.EncodeHash(serializer, result.Value, hash), options);
-            return put with { ContentType = HashValue.ContentType };
+            var (bytes, contentType) = current is null
+                ? ValueCodec.Encode(serializer, result.Value)
+                : ValueUpdate.Encode(serializer, current, value, result.Value!);
+            return RequestBuilder.Put(client, keyBytes, bytes, options) with { ContentType = contentType };
         }
 
         // Each function gets its own decoded copy, so that it cannot modify another caller's result.
-        (bool Exists, T? Value) Decode(ClientReply read, WriteRequest? previous) => (previous, read) switch
+        DecodedSiblings<T>? Decode(ClientReply read, WriteRequest? previous) => (previous, read) switch
         {
-            (Put earlier, _) => (true, ValueCodec.Decode<T>(serializer, keyBytes, earlier.Value, earlier.ContentType)),
-            (null, Found found) => (true, SiblingOrder.Values<T>(found, keyBytes, serializer).Aggregate(merge ?? MergeOrThrow)),
-            _ => (false, default(T)),
+            (Put put, _) => new(keyBytes, new Found([ValueUpdate.VersionOf(put)], default, "", "", IsSloppy: false), serializer),
+            (null, Found found) => new(keyBytes, found, serializer),
+            _ => null,
         };
 
-        T MergeOrThrow(T older, T newer) => older is IMergeable<T> mergeable ? mergeable.Merge(newer) : throw NoMergeFunction<T>(key);
-    }
-
-    /// <summary>The value that an update starts from, if it is a Redis hash. Redis clients need it to remain one.</summary>
-    private static ReadOnlyMemory<byte>? HashOf(ClientReply read, WriteRequest? previous)
-    {
-        if (previous is Delete) return null;
-        var latest = (read as Found)?.Versions.Where(version => !version.IsDeleted).MaxBy(version => version.WrittenAt);
-        var (value, contentType) = previous is Put put ? (put.Value, put.ContentType) : (latest?.Value, latest?.ContentType);
-        return HashValue.IsHash(contentType) ? value : null;
+        T? Merge(DecodedSiblings<T>? current)
+        {
+            if (current is null) return default;
+            return merge is null ? current.Resolve() : current.Values.Aggregate(merge);
+        }
     }
 
     private async Task RunAsync(string key, PendingUpdate update, CancellationToken cancellationToken)
@@ -192,12 +189,6 @@ internal sealed class UpdateQueue(IAkkaKvClient client)
         _count--;
         entry.Value.Outcome.TrySetResult(false);
     }
-
-    private static AkkaKvException NoMergeFunction<T>(string key) => new(
-        new BadRequest(
-            $"The key has concurrent values (siblings), and {typeof(T)} has no merge function. Nothing was changed. Pass a merge "
-            + "function to UpdateAsync, or implement IMergeable<T>. Strong keys do not get siblings."),
-        key);
 
     private static AkkaKvUnavailableException Overload(string key, string detail) =>
         new(new Overloaded(TimeSpan.FromMilliseconds(ConflictBackoff.LimitMilliseconds)), key) { Detail = detail };

@@ -101,6 +101,11 @@ internal sealed class ActorRequest
         {
             return ResponseOf(timeout with { Retry = e.Retry });
         }
+        catch (AkkaKvException e) when (e.Failure is BadRequest && TypedAsk.Excludes(e.Failure, Sender))
+        {
+            // Unlike its failure, the exception has the siblings, or the cause of a decoding error.
+            return new Status.Failure(e);
+        }
         catch (AkkaKvException e)
         {
             return ResponseOf(e.Failure is Overloaded overloaded ? overloaded with { ClientMessage = e.Detail } : e.Failure);

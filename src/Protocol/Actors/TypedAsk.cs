@@ -8,9 +8,10 @@ internal static class TypedAsk
 {
     /// <summary>Returns the message that delivers a response to a sender.</summary>
     public static object Adapt(object response, IActorRef sender) =>
-        response is RequestFailure failure && ExpectedTypeOf(sender)?.IsInstanceOfType(failure) == false
-            ? new Status.Failure(ExceptionOf(failure))
-            : response;
+        response is RequestFailure failure && Excludes(failure, sender) ? new Status.Failure(ExceptionOf(failure)) : response;
+
+    /// <summary>True if the sender is an <c>Ask</c> for a type that cannot hold the failure.</summary>
+    public static bool Excludes(RequestFailure failure, IActorRef sender) => ExpectedTypeOf(sender)?.IsInstanceOfType(failure) == false;
 
     private static Type? ExpectedTypeOf(IActorRef sender)
     {

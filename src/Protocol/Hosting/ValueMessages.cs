@@ -6,7 +6,7 @@ namespace AkkaKv.Hosting;
 
 /// <summary>
 /// A request for a typed value, which is stored with the client's <see cref="AkkaKvOptions.Serializer"/>. Failures arrive as a
-/// <see cref="RequestFailure"/>, and exceptions of the serializer or of an update as Akka's <c>Status.Failure</c>.
+/// <see cref="RequestFailure"/>, and exceptions from encoding or from an update as Akka's <c>Status.Failure</c>.
 /// </summary>
 /// <remarks>These messages contain the application's types, so Akka serializes them like the application's own messages.</remarks>
 /// <param name="Key">The key.</param>
@@ -19,6 +19,7 @@ public abstract record ValueRequest(string Key)
 }
 
 /// <summary>Reads a value. The response is <see cref="ValueRead{T}"/>, even if the key has none.</summary>
+/// <remarks>Different siblings that the type cannot merge are a <see cref="BadRequest"/>. A <see cref="Get"/> returns them.</remarks>
 /// <typeparam name="T">The type of the value.</typeparam>
 /// <param name="Key">The key.</param>
 public sealed record GetValue<T>(string Key) : ValueRequest(Key)

@@ -72,7 +72,7 @@ public sealed class ClusterClientTests(SharedCluster shared) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Siblings_should_be_merged_or_resolve_to_the_last_write()
+    public async Task Siblings_should_be_merged_or_fail_the_read()
     {
         var seen = (await Kv.PutAsync("surface/cart", new Cart([]))).Context;
         await Kv.PutAsync("surface/cart", new Cart(["pear"]), new() { Context = seen });
@@ -81,7 +81,9 @@ public sealed class ClusterClientTests(SharedCluster shared) : IAsyncLifetime
         Assert.Equal(["apple", "pear"], (await Kv.GetAsync<Cart>("surface/cart"))!.Items);
         var entry = await Kv.GetEntryAsync<Cart>("surface/cart");
         Assert.Equal(["pear", "apple"], entry.Siblings.Select(cart => cart.Items.Single()));
-        Assert.Equal("apple", (await Kv.GetAsync<JsonElement>("surface/cart")).GetProperty("Items")[0].GetString());
+        var error = await Assert.ThrowsAsync<AkkaKvSiblingsException>(() => Kv.GetValueAsync<JsonElement>("surface/cart"));
+        Assert.Equal(["pear", "apple"], error.Siblings.Cast<JsonElement>().Select(cart => cart.GetProperty("Items")[0].GetString()));
+        Assert.Equal(entry.Context.ToArray(), error.Context.ToArray());
 
         await Kv.PutAsync("surface/cart", entry.Value!, new() { Context = entry.Context });
         Assert.Single((await Kv.GetEntryAsync<Cart>("surface/cart")).Siblings);

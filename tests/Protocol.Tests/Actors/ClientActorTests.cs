@@ -185,6 +185,29 @@ public sealed class ClientActorTests : TestKit
     }
 
     [Fact]
+    public async Task Typed_requests_should_not_choose_among_siblings()
+    {
+        await SiblingReadTests.ForkAsync(_store, "a", "1", "2");
+
+        Send(new GetValue<int>("a"));
+        var failure = await ExpectMsgAsync<BadRequest>();
+        var error = await Assert.ThrowsAsync<AkkaKvSiblingsException>(() => _kv.Ask<ValueRead<int>>(new GetValue<int>("a"), Eventually.Limit));
+
+        Assert.Equal(("a", error.Failure.Message), (failure.KeyText, failure.Message));
+        Assert.Equal([1, 2], error.Siblings.Cast<int>().Order());
+    }
+
+    [Fact]
+    public async Task Typed_update_should_keep_unknown_members()
+    {
+        await _store.PutAsync("a", """{"items":["fig"],"note":"gift"}""");
+
+        await _kv.Ask<ValueUpdated<Basket>>(new AddToBasket("a", "pear"), Eventually.Limit);
+
+        Assert.Equal("""{"items":["fig","pear"],"note":"gift"}""", await _store.GetValueAsync<string>("a"));
+    }
+
+    [Fact]
     public async Task Each_request_should_belong_to_the_span_in_which_it_was_sent()
     {
         HoldCalls();

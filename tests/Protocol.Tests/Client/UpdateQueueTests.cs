@@ -149,9 +149,9 @@ public sealed class UpdateQueueTests
         await using (var other = kv.Partition())
             await Task.WhenAll(kv.PutAsync("n", 1), other.PutAsync("n", 2), kv.PutAsync("best", new Best(7)), other.PutAsync("best", new Best(3)));
 
-        var error = await Assert.ThrowsAsync<AkkaKvException>(() => kv.UpdateAsync<int>("n", value => value + 1));
+        var error = await Assert.ThrowsAsync<AkkaKvSiblingsException>(() => kv.UpdateAsync<int>("n", value => value + 1));
         Assert.Contains("Pass a merge function", error.Message, StringComparison.Ordinal);
-        await Assert.ThrowsAsync<AkkaKvException>(() => kv.UpdateAsync<int>("n", (_, update) => update.Delete()));
+        await Assert.ThrowsAsync<AkkaKvSiblingsException>(() => kv.UpdateAsync<int>("n", (_, update) => update.Delete()));
         Assert.Equal(2, (await kv.UpdateAsync<int>("n", (_, update) => update.Abort(), Math.Max)).Value);
         Assert.Equal([1, 2], (await kv.GetEntryAsync<int>("n")).Siblings.Order());
 
