@@ -147,6 +147,32 @@ public sealed class OwnHostTests
         Assert.Contains("akkakv.node.name", error.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Consumer_should_need_a_feed_and_get_the_first_write_after_the_start()
+    {
+        using var directory = new TempDirectory();
+        var received = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var host = HostOf(services => services
+            .AddAkkaKvFeedProcessor<string>("mailer", "signup/", ReceiveAsync, new AkkaKvFeedOptions { StartsFromNow = true })
+            .AddAkkaKvNode(Alone(directory))
+            .AddAkkaKvDeclarations(new AkkaKvDeclarations().Feed("signup/", TimeSpan.FromHours(1))));
+        await host.StartAsync();
+        var kv = host.Services.GetRequiredService<IAkkaKvClient>();
+
+        await kv.PutAsync("signup/ann", "new");
+
+        Assert.Equal("signup/ann", await Eventually.CompletesAsync(received.Task, "the write arrives"));
+        var uncovered = new AkkaKvFeedProcessor<string>(kv, "other", "other/", (_, _) => Task.CompletedTask);
+        await Assert.ThrowsAsync<AkkaKvDeclarationException>(() => uncovered.InitializeAsync());
+        await host.StopAsync();
+
+        Task ReceiveAsync(IServiceProvider services, AkkaKvFeedBatch<string> batch, CancellationToken stop)
+        {
+            foreach (var put in batch.Changes.Where(change => change.Kind == AkkaKvChangeKind.Put)) received.TrySetResult(put.Key);
+            return Task.CompletedTask;
+        }
+    }
+
     private static Action<AkkaKvNodeOptions> Alone(TempDirectory directory) => node =>
     {
         (node.Name, node.DataDirectory, node.Port) = ("alone", directory["data"], LoopbackPorts.Reserve());

@@ -143,6 +143,35 @@ public sealed class InMemoryFeedTests
     }
 
     [Fact]
+    public async Task Siblings_should_stall_a_handler_that_reads_the_value_until_a_write_resolves_them()
+    {
+        await using var kv = InMemoryAkkaKv.WithDeclarations(_feed);
+        await using (var minority = kv.Partition())
+        {
+            await kv.PutAsync("item/1", 1);
+            await minority.PutAsync("item/1", 2);
+        }
+
+        var siblings = 0;
+        using var host = HostOf(services =>
+            services.AddSingleton<IAkkaKvClient>(kv).AddAkkaKvFeedProcessor<int>("copy", "item/", CountAsync, OneRange));
+        await host.StartAsync();
+        await Eventually.HoldsAsync(() => siblings >= 4, "the handler has received both siblings twice");
+        Assert.Empty(_copy);
+
+        await kv.PutAsync("item/1", 3);
+
+        await Eventually.HoldsAsync(() => _copy.GetValueOrDefault("item/1") == 3, "the resolved value arrives");
+        await host.StopAsync();
+
+        Task CountAsync(IServiceProvider services, AkkaKvFeedBatch<int> batch, CancellationToken stop)
+        {
+            Interlocked.Add(ref siblings, batch.Changes.Sum(change => change.Entry.Siblings.Count));
+            return ApplyAsync(batch);
+        }
+    }
+
+    [Fact]
     public async Task Handler_that_blocks_its_thread_should_not_delay_other_ranges()
     {
         await using var kv = InMemoryAkkaKv.WithDeclarations(_feed);
