@@ -131,6 +131,7 @@ internal sealed record DevPlan
           cluster {
             seed-nodes = [{{string.Join(", ", Enumerable.Range(0, _founders).Select(other => Quote(NodeAt(other).SeedAddress)))}}]
             expect = {{_founders}}
+            development = on
             founding-delay = 0s
             replicas = {{Replicas}}
             write-quorum = {{Quorum}}

@@ -21,7 +21,7 @@ public sealed class AkkaKvOptions
 
     /// <summary>
     /// The only cluster that the client may use, as <c>akkakv status</c> shows it. If it is null, the client keeps the cluster that it
-    /// finds first, unless all endpoints come to belong to one other cluster.
+    /// finds first. Only a development cluster can be replaced, by another one at the same endpoints.
     /// </summary>
     public Guid? ClusterId { get; set => Set(out field, value); }
 

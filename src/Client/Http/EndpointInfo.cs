@@ -17,6 +17,9 @@ internal sealed record EndpointInfo(Guid? ClusterId, IReadOnlyList<string> Lanes
     /// <summary>The node's data center; null if the cluster has only one, or the node runs an earlier release.</summary>
     public string? DataCenter { get; init; }
 
+    /// <summary>True if the node belongs to a development cluster (<see cref="ClusterChoice"/>).</summary>
+    public bool IsDevelopment { get; init; }
+
     /// <exception cref="InvalidDataException">The body is not from a node.</exception>
     public static EndpointInfo Parse(byte[] body)
     {
@@ -35,6 +38,7 @@ internal sealed record EndpointInfo(Guid? ClusterId, IReadOnlyList<string> Lanes
             {
                 HasMajorityWrites = root.TryGetProperty("majorityWrites", out var majority) && majority.GetBoolean(),
                 DataCenter = root.TryGetProperty("dataCenter", out var dataCenter) ? dataCenter.GetString() : null,
+                IsDevelopment = root.TryGetProperty("development", out var development) && development.GetBoolean(),
             };
         }
         catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)

@@ -203,7 +203,7 @@ internal sealed class ClusterLinks
             link.FallbackLanes = _settings.AllowsDirectConnections ? info.Lanes : [];
             if (!IsConnected) _allowsDirectConnections = _settings.AllowsDirectConnections;
         }
-        else if (!Accepts(link, clusterId, now))
+        else if (!Accepts(link, clusterId, info.IsDevelopment, now))
         {
             link.ProbeFailed(_cluster.Mismatch(link, clusterId));
         }
@@ -252,7 +252,7 @@ internal sealed class ClusterLinks
             var node = welcome.Self;
             // Older releases have no users.
             var credentials = node.Features.Contains(NodeFeature.AccessControl) ? _settings.Credentials : null;
-            lane.Error = RefusalOf(lane, node, hasPassword: credentials is not null, now);
+            lane.Error = RefusalOf(lane, welcome, hasPassword: credentials is not null, now);
             if (lane.Error is null)
             {
                 lane.Open(now, connection);
@@ -373,25 +373,27 @@ internal sealed class ClusterLinks
     }
 
     /// <summary>Why a lane must not open to the node that has welcomed it; null if it may.</summary>
-    private string? RefusalOf(LaneLink lane, LaneHello node, bool hasPassword, long now)
+    private string? RefusalOf(LaneLink lane, LaneWelcome welcome, bool hasPassword, long now)
     {
+        var node = welcome.Self;
         if (node.RingEpoch == 0)
         {
             _cluster.Unreachable(lane, now);
             return $"{lane.Address} is not a member of a cluster yet";
         }
 
-        if (!Accepts(lane, node.ClusterId, now) && ClusterId is not null) return _cluster.Mismatch(lane, node.ClusterId);
+        if (!Accepts(lane, node.ClusterId, welcome.IsDevelopment, now) && ClusterId is not null)
+            return _cluster.Mismatch(lane, node.ClusterId);
         return hasPassword && ClusterId is null
             ? $"{lane.Address} is not known to belong to this cluster, so it was not sent the password"
             : null;
     }
 
     /// <summary>Records the cluster that an address has reported. Returns true if it is the client's.</summary>
-    private bool Accepts(NodeLink link, Guid clusterId, long now)
+    private bool Accepts(NodeLink link, Guid clusterId, bool isDevelopment, long now)
     {
         var before = ClusterId;
-        _cluster.Reported(link, clusterId, IsConnected ? null : _disconnectedAt, now);
+        _cluster.Reported(link, clusterId, isDevelopment, IsConnected ? null : _disconnectedAt, now);
         if (ClusterId != before) ForgetCluster(now);
         return ClusterId == clusterId;
     }

@@ -53,6 +53,7 @@ internal static class LaneCodec
         Self = ToWire(welcome.Self),
         HasWitnessedRestart = welcome.HasWitnessedRestart,
         DataCenter = welcome.DataCenter,
+        IsDevelopment = welcome.IsDevelopment,
         Echo = (ulong)welcome.Echo,
     };
 
@@ -60,6 +61,7 @@ internal static class LaneCodec
     {
         HasWitnessedRestart = wire.HasWitnessedRestart,
         DataCenter = wire.DataCenter,
+        IsDevelopment = wire.IsDevelopment,
         Echo = (long)wire.Echo,
     };
 

@@ -122,6 +122,9 @@ public sealed record LaneWelcome(ulong Session, LaneHello Self) : IProtocolMessa
     /// <summary>The responding node's data center, if the recipient is a client and the ring has several; otherwise empty.</summary>
     internal string DataCenter { get; init; } = "";
 
+    /// <summary>True if the recipient is a client and the responding node belongs to a development cluster.</summary>
+    internal bool IsDevelopment { get; init; }
+
     /// <summary>The hello's <see cref="LaneHello.SentAt"/>; 0 from a release before 0.4.0.</summary>
     internal long Echo { get; init; }
 }

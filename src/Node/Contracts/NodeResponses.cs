@@ -106,6 +106,9 @@ internal sealed record LanesResponse
     [Description("The responding node's data center. Present if the cluster has several.")]
     public string? DataCenter { get; set; }
 
+    [Description("True in a development cluster, which a running client may leave for another one at the same addresses.")]
+    public bool Development { get; set; }
+
     public IReadOnlyList<LaneAddressInfo> Nodes { get; set; } = [];
 }
 

@@ -39,6 +39,9 @@ public sealed record ClusterSettings
     /// <summary>True if join requests are committed automatically, without an operator.</summary>
     public bool AutoCommit { get; init; }
 
+    /// <summary>True if clients may follow their addresses from this cluster to another development cluster, and back.</summary>
+    internal bool IsDevelopment { get; init; }
+
     /// <summary>The rules, feeds and indexes that the node adds to the ring if they are missing.</summary>
     internal ImmutableArray<Declaration> Declarations { get; init; } = [];
 
@@ -86,6 +89,7 @@ public sealed record ClusterSettings
             ConflictRules = ConflictRuleSettings.WithDeclared(ConflictRuleSettings.Read(read), declarations),
             Declarations = declarations,
             AutoCommit = read.Switch("akkakv.cluster.auto-commit"),
+            IsDevelopment = read.Switch("akkakv.cluster.development"),
             ReplaceAfter = ReadReplaceAfter(read),
             StartsFinalized = read.Switch("akkakv.cluster.start-finalized"),
             StartsEnforced = ReadStartsEnforced(read),

@@ -34,9 +34,9 @@ public sealed class ClientClusterTests
     }
 
     [Fact]
-    public async Task Clients_and_their_watches_should_follow_a_recreated_cluster()
+    public async Task Clients_and_their_watches_should_follow_a_recreated_development_cluster()
     {
-        await using var cluster = await OneNode.StartAsync($"akkakv.http.port = {LoopbackPorts.Reserve()}");
+        await using var cluster = await OneNode.StartAsync($"akkakv.http.port = {LoopbackPorts.Reserve()}\nakkakv.cluster.development = on");
         var address = cluster.Http.Address.ToString();
         await using var direct = AkkaKvCluster.Connect(new AkkaKvOptions { Endpoints = [address], Timeout = Limit });
         await using var http = AkkaKvCluster.Connect(
@@ -59,7 +59,7 @@ public sealed class ClientClusterTests
             Assert.Equal("apple", watch.Current.Value);
             await watch.DisposeAsync();
         }));
-        foreach (var client in new[] { direct, http, akka }) Assert.Equal("apple", await client.GetAsync<string>("cart/1"));
+        foreach (var client in new[] { direct, http, akka }) Assert.Equal("apple", await client.GetValueAsync<string>("cart/1"));
     }
 
     private static async Task<AkkaKvChangeKind> NextAsync(IAsyncEnumerator<AkkaKvChange<string>> watch)

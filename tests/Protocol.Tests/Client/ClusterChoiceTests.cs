@@ -13,6 +13,8 @@ public sealed class ClusterChoiceTests
     /// <summary>The cluster at each endpoint. The others refuse connections.</summary>
     private readonly Dictionary<string, Guid> _clusters = [];
 
+    private readonly HashSet<Guid> _development = [];
+
     /// <summary>The clusters that have executed a put.</summary>
     private readonly List<Guid> _written = [];
     private FakeNodes _nodes = null!;
@@ -32,9 +34,30 @@ public sealed class ClusterChoiceTests
         Assert.Equal([Own, Own], _written);
     }
 
-    [Fact]
-    public void Client_should_follow_only_once_all_addresses_report_the_new_cluster()
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    public void Client_should_stay_with_its_cluster_unless_both_are_for_development(bool isOwnDevelopment, bool isOtherDevelopment)
     {
+        if (isOwnDevelopment) _development.Add(Own);
+        if (isOtherDevelopment) _development.Add(Other);
+        Start(null, (First, Own));
+        Assert.IsType<Written>(Put());
+
+        _clusters[First] = Other;
+        Assert.IsType<NotReady>(Put());
+        Assert.Contains("restart the application", Assert.IsType<NotReady>(Put()).Message, StringComparison.Ordinal);
+
+        _clusters[First] = Own;
+        Assert.IsType<Written>(Put());
+        Assert.Equal([Own, Own], _written);
+    }
+
+    [Fact]
+    public void Client_should_follow_only_once_all_addresses_report_the_new_development_cluster()
+    {
+        _development.UnionWith([Own, Other]);
         Start(null, (First, Own), (Second, Own));
         Assert.IsType<Written>(Put());
 
@@ -50,6 +73,7 @@ public sealed class ClusterChoiceTests
     [Fact]
     public void Client_should_never_use_another_cluster_than_the_expected_one()
     {
+        _development.UnionWith([Own, Other]);
         Start(Own, (First, Other));
         Assert.Contains(
             $"another cluster ({Other}, but the client's ClusterId is set to {Own})", Assert.IsType<NotReady>(Put()).Message,
@@ -121,9 +145,14 @@ public sealed class ClusterChoiceTests
     private void RespondToProbe(HttpLink link)
     {
         if (_clusters.TryGetValue(link.Address, out var cluster))
-            _nodes.RespondToProbe(new EndpointInfo(cluster, []) { AllowsDirectConnections = false });
+        {
+            var info = new EndpointInfo(cluster, []) { AllowsDirectConnections = false, IsDevelopment = _development.Contains(cluster) };
+            _nodes.RespondToProbe(info);
+        }
         else
+        {
             _nodes.Dispatcher.Links.ProbeFailed(_nodes.Probes.Dequeue(), "connection refused", _nodes.Dispatcher.Now);
+        }
     }
 
     private void RespondToBatch(HttpLink link)

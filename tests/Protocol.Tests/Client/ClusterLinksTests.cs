@@ -41,6 +41,7 @@ public sealed class ClusterLinksTests
     [Fact]
     public void Recreated_cluster_should_replace_a_ring_with_a_higher_epoch()
     {
+        _nodes.IsDevelopment = true;
         _nodes.Epoch = 9;
         Connect();
         (_nodes.ClusterId, _nodes.Epoch) = (Guid.NewGuid(), 1);

@@ -50,6 +50,8 @@ internal sealed class FakeNodes : IClientPort
     /// <summary>The cluster that nodes and endpoints report from now on.</summary>
     public Guid ClusterId { get; set; } = Guid.NewGuid();
 
+    public bool IsDevelopment { get; set; }
+
     /// <summary>Probes that have not ended.</summary>
     public Queue<HttpLink> Probes { get; } = new();
 
@@ -82,7 +84,8 @@ internal sealed class FakeNodes : IClientPort
             inbox.Open(hello.Session);
             _lanes[node] = (hello.Session, inbox, outbox);
             var self = new LaneHello(ClusterId, default, node, hello.Session, Epoch, 1) { Features = Features };
-            Do(() => Dispatcher.Links.Welcomed(new LaneWelcome(hello.Session, self), null, Dispatcher.Now));
+            var welcome = new LaneWelcome(hello.Session, self) { IsDevelopment = IsDevelopment };
+            Do(() => Dispatcher.Links.Welcomed(welcome, null, Dispatcher.Now));
         }
     }
 
@@ -153,7 +156,8 @@ internal sealed class FakeNodes : IClientPort
     }
 
     public void RespondToProbe(EndpointInfo? info = null) =>
-        Do(() => Dispatcher.Links.Probed(Probes.Dequeue(), info ?? new EndpointInfo(ClusterId, []), Dispatcher.Now));
+        Do(() => Dispatcher.Links.Probed(
+            Probes.Dequeue(), info ?? new EndpointInfo(ClusterId, []) { IsDevelopment = IsDevelopment }, Dispatcher.Now));
 
     /// <summary>Responds to all requests of the oldest batch.</summary>
     public void RespondToBatch(ClientReply reply)

@@ -137,6 +137,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
         })
     {
         DataCenter = _node.Ring?.DataCenterOf(_node.Self) ?? "",
+        IsDevelopment = _node.Settings.Cluster.IsDevelopment,
     };
 
     /// <summary>Created with the first request, when the client's address is known.</summary>

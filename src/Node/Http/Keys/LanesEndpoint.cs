@@ -26,6 +26,7 @@ internal static class LanesEndpoint
             Tls = node.Context.Settings.Security.Remote is not null,
             MajorityWrites = 2 * ring.Document.WriteQuorum > ring.Document.Replicas,
             DataCenter = ring.DataCenters.Length > 1 ? ring.DataCenterOf(node.Context.Self) : null,
+            Development = node.Context.Settings.Cluster.IsDevelopment,
             Nodes = [.. nodes],
         });
     }
