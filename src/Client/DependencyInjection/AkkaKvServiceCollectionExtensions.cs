@@ -3,25 +3,34 @@ using AkkaKv.Protocol;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
 /// <summary>Registers AkkaKv services for dependency injection.</summary>
 public static class AkkaKvServiceCollectionExtensions
 {
+    private const string DefaultConnectionName = "akkakv";
+
     /// <summary>
     /// Adds an <see cref="IAkkaKvClient"/>, and a health check. The nodes' addresses come from <c>ConnectionStrings:{connectionName}</c>,
     /// such as <c>http://n1:8080,http://n2:8080</c>, and the other options from the section <c>AkkaKv:Client</c>.
     /// </summary>
+    /// <remarks>With the default name and no addresses, the client uses the host's embedded node, if it has one.</remarks>
     /// <param name="services">The services.</param>
     /// <param name="connectionName">The name of the connection string.</param>
     /// <param name="configure">Changes the options after the configuration was read.</param>
     public static IServiceCollection AddAkkaKvClient(
-        this IServiceCollection services, string connectionName = "akkakv", Action<AkkaKvOptions>? configure = null)
+        this IServiceCollection services, string connectionName = DefaultConnectionName, Action<AkkaKvOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(services);
         services.AddSingleton(provider =>
-            AkkaKvCluster.Connect(ClientConfiguration.Read(provider, connectionName, ClientConfiguration.Section, configure)));
+        {
+            var options = ClientConfiguration.Read(provider, connectionName, ClientConfiguration.Section, configure);
+            // A name, an ID or a login may be meant for another cluster than the embedded node's.
+            var mayBeEmbedded = connectionName == DefaultConnectionName && options is { Endpoints.Count: 0, ClusterId: null, User: null };
+            return (mayBeEmbedded ? EmbeddedClients.Find(services, provider, options) : null) ?? Connect(options, connectionName);
+        });
         return services.AddCheck("akkakv", provider => provider.GetRequiredService<IAkkaKvClient>());
     }
 
@@ -37,8 +46,9 @@ public static class AkkaKvServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentException.ThrowIfNullOrEmpty(connectionName);
-        services.AddKeyedSingleton(connectionName, (provider, _) => AkkaKvCluster.Connect(
-            ClientConfiguration.Read(provider, connectionName, $"{ClientConfiguration.Section}:{connectionName}", configure)));
+        services.AddKeyedSingleton(connectionName, (provider, _) => Connect(
+            ClientConfiguration.Read(provider, connectionName, $"{ClientConfiguration.Section}:{connectionName}", configure),
+            connectionName));
         return services.AddCheck($"akkakv-{connectionName}", provider => provider.GetRequiredKeyedService<IAkkaKvClient>(connectionName));
     }
 
@@ -52,10 +62,7 @@ public static class AkkaKvServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         return services.AddSingleton<IDistributedCache>(provider => new ClusterCache(
-            provider.GetService<IAkkaKvClient>()
-                ?? throw new InvalidOperationException("The cache needs a client. Call services.AddAkkaKvClient() too."),
-            keyPrefix,
-            provider.GetService<TimeProvider>()));
+            ClientOf(services, provider, connectionName: null, "The cache"), keyPrefix, provider.GetService<TimeProvider>()));
     }
 
     /// <summary>
@@ -74,10 +81,11 @@ public static class AkkaKvServiceCollectionExtensions
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(declarations);
         // Hosted services start in order, so an embedded node that is added later could not respond.
-        if (!services.Any(service => service.ServiceType == typeof(IAkkaKvClient) && Equals(service.ServiceKey, connectionName)))
+        var hasClient = services.Any(service => service.ServiceType == typeof(IAkkaKvClient) && Equals(service.ServiceKey, connectionName));
+        if (!hasClient && !(connectionName is null && EmbeddedClients.MayExistIn(services)))
             throw new InvalidOperationException("Declarations need a client. Call AddAkkaKvClient or AddAkkaKvNode first.");
-        return services.AddSingleton<IHostedService>(provider =>
-            new DeclarationService(provider.GetRequiredKeyedService<IAkkaKvClient>(connectionName), declarations, options));
+        return services.AddSingleton<IHostedService>(
+            provider => new DeclarationService(ClientOf(services, provider, connectionName, "A declaration"), declarations, options));
     }
 
     /// <summary>Runs an <see cref="AkkaKvFeedProcessor{T}"/> with the registered <see cref="IAkkaKvClient"/> while the host runs.</summary>
@@ -98,13 +106,31 @@ public static class AkkaKvServiceCollectionExtensions
         ArgumentNullException.ThrowIfNull(handler);
         FeedConsumer.Validate(name, prefix, options ?? new AkkaKvFeedOptions());
         var followsClient = services.Any(item => item.ServiceType == typeof(IAkkaKvClient) && Equals(item.ServiceKey, connectionName));
+        var followsActorSystem = EmbeddedClients.MayExistIn(services);
         return services.AddSingleton<IHostedService>(provider =>
         {
-            var registration = connectionName is null ? "AddAkkaKvClient()" : $"AddKeyedAkkaKvClient(\"{connectionName}\")";
-            var client = provider.GetKeyedService<IAkkaKvClient>(connectionName)
-                ?? throw new InvalidOperationException($"A feed processor needs a client. Call services.{registration} too.");
-            return new FeedProcessorService<T>(provider, client, name, prefix, handler, options) { FollowsClient = followsClient };
+            var client = ClientOf(services, provider, connectionName, "A feed processor");
+            return new FeedProcessorService<T>(provider, client, name, prefix, handler, options)
+            {
+                FollowsClient = EmbeddedClients.HasCreated(provider, client) ? followsActorSystem : followsClient,
+            };
         });
+    }
+
+    private static IAkkaKvClient Connect(AkkaKvOptions options, string connectionName) => options.Endpoints.Count > 0
+        ? AkkaKvCluster.Connect(options)
+        : throw new InvalidOperationException(
+            $"No AkkaKv endpoint is configured. Set ConnectionStrings:{connectionName}, for example to \"http://127.0.0.1:8080\".");
+
+    /// <summary>Returns the registered client, or else one for the node in the host's actor system.</summary>
+    private static IAkkaKvClient ClientOf(IServiceCollection services, IServiceProvider provider, string? connectionName, string subject)
+    {
+        if (provider.GetKeyedService<IAkkaKvClient>(connectionName) is { } registered) return registered;
+        if (connectionName is not null)
+            throw new InvalidOperationException($"{subject} needs a client. Call services.AddKeyedAkkaKvClient(\"{connectionName}\") too.");
+        var options = new AkkaKvOptions { LoggerFactory = provider.GetService<ILoggerFactory>() };
+        return EmbeddedClients.Find(services, provider, options)
+            ?? throw new InvalidOperationException($"{subject} needs a client. Call services.AddAkkaKvClient() or AddAkkaKvNode() too.");
     }
 
     /// <summary>Adds a health check, unless the client's options disable it. The options are read lazily.</summary>

@@ -41,7 +41,7 @@ internal sealed class ClientConfiguration
     /// <param name="connectionName">The name of the connection string.</param>
     /// <param name="section">The configuration's section.</param>
     /// <param name="configure">The application's own changes.</param>
-    /// <exception cref="InvalidOperationException">No endpoint is configured, or a setting is invalid.</exception>
+    /// <exception cref="InvalidOperationException">A setting is invalid.</exception>
     public static AkkaKvOptions Read(IServiceProvider services, string connectionName, string section, Action<AkkaKvOptions>? configure)
     {
         var options = new AkkaKvOptions { LoggerFactory = services.GetService<ILoggerFactory>() };
@@ -55,8 +55,7 @@ internal sealed class ClientConfiguration
         }
 
         configure?.Invoke(options);
-        return options.Endpoints.Count > 0 ? options : throw new InvalidOperationException(
-            $"No AkkaKv endpoint is configured. Set ConnectionStrings:{connectionName}, for example to \"http://127.0.0.1:8080\".");
+        return options;
     }
 
     private void ApplyTo(AkkaKvOptions options)

@@ -2,7 +2,6 @@ using System.ComponentModel;
 using Akka;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
-using Akka.DependencyInjection;
 using Akka.Hosting;
 using Akka.Hosting.Logging;
 using Akka.Remote.Hosting;
@@ -29,11 +28,12 @@ public static class AkkaKvHosting
     public const string SystemName = AkkaConfig.SystemName;
 
     private const string Role = "akkakv";
+    private const string RepairBudgetName = "akkakv-repair-budget";
     private const string RolesPath = "akka.cluster.roles";
 
     private const string SecondSystemError =
         "A host runs only one actor system, but this one has both an AkkaKv node and another call to AddAkka. Use one call, "
-        + $"AddAkka(\"{SystemName}\", akka => akka.{nameof(WithAkkaKvNode)}(...)), or run the other actor system in its own host.";
+        + $"{nameof(AddAkkaKvNode)}(node => ..., (akka, services) => ...), or run the other actor system in its own host.";
 
     private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(60);
 
@@ -41,54 +41,61 @@ public static class AkkaKvHosting
     private static readonly TimeSpan RedisDrainLimit = TimeSpan.FromSeconds(4);
 
     /// <summary>
-    /// Adds a node to a host. The node opens its data directory and starts its actor system when the host starts, and closes both when the
-    /// host stops. Send <see cref="Protocol.Put"/>, <see cref="Protocol.Get"/> and <see cref="Protocol.Delete"/> to
-    /// <c>IRequiredActor&lt;KvRouter&gt;</c>. Startup throws <see cref="NodeStartException"/> if the directory cannot be used.
-    /// <see cref="AkkaKvMembership"/> notifies the host if the cluster downs this node.
+    /// Adds a node to a host, like <see cref="AddAkkaKvNode(IServiceCollection, Action{AkkaKvNodeOptions})"/>, but from complete settings.
+    /// A client that the host has already registered remains its <see cref="IAkkaKvClient"/>.
     /// </summary>
     public static IServiceCollection AddAkkaKv(this IServiceCollection services, NodeSettings settings)
     {
-        AddNode(services, settings);
-        services.AddSingleton(provider => new AkkaKvMembership(provider.GetRequiredService<NodeParts>()));
-        // Akka.Hosting starts only the actor system that was added last, and does not report the others.
-        services.AddOptions<AkkaKvNodeOptions>(SystemName)
-            .Validate(_ => services.Count(service => service.ServiceType == typeof(AkkaConfigurationBuilder)) <= 1, SecondSystemError)
-            .ValidateOnStart();
-        return services.AddAkka(
-            SystemName, (builder, provider) => ConfigureEmbedded(builder, provider.GetRequiredService<NodeParts>()));
+        services.TryAddSingleton(CreateClient);
+        return AddEmbedded(services, settings, (_, _) => { });
     }
 
     /// <summary>
-    /// Adds a node to a host, like <see cref="AddAkkaKv"/>, together with an in-process client. Inject <see cref="IAkkaKvClient"/> or
-    /// <c>IRequiredActor&lt;AkkaKvActor&gt;</c>.
+    /// Adds a node to a host, together with an in-process client. Inject <see cref="IAkkaKvClient"/> or
+    /// <c>IRequiredActor&lt;AkkaKvActor&gt;</c>. <see cref="AkkaKvMembership"/> notifies the host if the cluster downs this node.
     /// </summary>
+    /// <remarks>
+    /// The node opens its data directory and starts its actor system when the host starts, and closes both when the host stops. Startup
+    /// throws <see cref="NodeStartException"/> if the directory cannot be used.
+    /// </remarks>
     /// <example>
     /// <code>
     /// builder.Services.AddAkkaKvNode(node => node.Name = "n1");
     /// </code>
     /// </example>
     /// <exception cref="SettingsException">The settings are invalid. The message lists every error.</exception>
-    public static IServiceCollection AddAkkaKvNode(this IServiceCollection services, Action<AkkaKvNodeOptions> configure)
+    public static IServiceCollection AddAkkaKvNode(this IServiceCollection services, Action<AkkaKvNodeOptions> configure) =>
+        services.AddAkkaKvNode(configure, (_, _) => { });
+
+    /// <summary>Adds a node whose actor system also runs the application's actors. This takes the place of <c>AddAkka</c>.</summary>
+    /// <param name="services">The services.</param>
+    /// <param name="configure">Sets the node's options.</param>
+    /// <param name="configureAkka">Adds the application's actors and settings. Its singletons and shards get a lease by default.</param>
+    /// <exception cref="SettingsException">The settings are invalid. The message lists every error.</exception>
+    public static IServiceCollection AddAkkaKvNode(
+        this IServiceCollection services, Action<AkkaKvNodeOptions> configure,
+        Action<AkkaConfigurationBuilder, IServiceProvider> configureAkka)
     {
-        services.AddSingleton<IAkkaKvClient>(provider => new NodeClient(provider.GetRequiredService<NodeParts>()));
-        return services.AddAkkaKv(SettingsOf(configure));
+        ArgumentNullException.ThrowIfNull(configureAkka);
+        services.AddSingleton(CreateClient);
+        return AddEmbedded(services, SettingsOf(configure), configureAkka);
     }
 
     /// <summary>
-    /// Runs a node in this actor system, which must be named "akkakv". Inject <c>IRequiredActor&lt;AkkaKvActor&gt;</c> to use it. The data
-    /// directory is opened immediately and closed when the actor system terminates.
+    /// Runs a node in this actor system, which must be named "akkakv". Inject <c>IRequiredActor&lt;AkkaKvActor&gt;</c> to use it, or
+    /// <see cref="IAkkaKvClient"/> after calling <c>AddAkkaKvClient()</c> without a connection string. The data directory is opened
+    /// immediately and closed when the actor system terminates.
     /// </summary>
     /// <exception cref="SettingsException">The settings are invalid. The message lists every error.</exception>
     /// <exception cref="NodeStartException">The data directory cannot be used.</exception>
     public static AkkaConfigurationBuilder WithAkkaKvNode(this AkkaConfigurationBuilder builder, Action<AkkaKvNodeOptions> configure)
     {
-        var settings = SettingsOf(configure);
-        var node = NodeParts.Open(settings, LocalFileSystem.Instance, TimeProvider.System);
+        var services = NodeServices.Create(builder, SettingsOf(configure));
+        var node = services.GetRequiredService<NodeParts>();
         builder.AddStartup((system, _) =>
         {
-            system.RegisterOnTermination(node.Dispose);
-            if (system.Settings.Setup.Get<LoggerFactorySetup>() is { HasValue: true } setup)
-                node.Context.UseLoggers(setup.Value.LoggerFactory);
+            system.RegisterOnTermination(services.Dispose);
+            node.Context.UseLoggers(LoggersOf(system));
             if (system.Name != SystemName)
             {
                 throw new InvalidOperationException(
@@ -100,19 +107,42 @@ public static class AkkaKvHosting
         return builder;
     }
 
+    private static IServiceCollection AddEmbedded(
+        IServiceCollection services, NodeSettings settings, Action<AkkaConfigurationBuilder, IServiceProvider> configureAkka)
+    {
+        AddNode(services, settings);
+        services.AddSingleton(provider => new AkkaKvMembership(provider.GetRequiredService<NodeParts>()));
+        // Akka.Hosting starts only the actor system that was added last, and does not report the others.
+        services.AddOptions<AkkaKvNodeOptions>(SystemName)
+            .Validate(_ => services.Count(service => service.ServiceType == typeof(AkkaConfigurationBuilder)) <= 1, SecondSystemError)
+            .ValidateOnStart();
+        return services.AddAkka(SystemName, (builder, provider) =>
+        {
+            // The node comes first, so that it runs before the application's startup tasks.
+            ConfigureEmbedded(builder, provider.GetRequiredService<NodeParts>());
+            configureAkka(builder, provider);
+            AddRole(builder, settings);
+        });
+    }
+
+    private static IAkkaKvClient CreateClient(IServiceProvider provider) =>
+        new NodeClient(provider.GetRequiredService<NodeParts>(), provider.GetService<ILoggerFactory>());
+
+    private static ILoggerFactory LoggersOf(ActorSystem system) =>
+        system.Settings.Setup.Get<LoggerFactorySetup>() is { HasValue: true } setup
+            ? setup.Value.LoggerFactory
+            : NullLoggerFactory.Instance;
+
     /// <summary>An embedded node has only one actor system, so its Redis listener starts and stops with that system.</summary>
     private static void ConfigureEmbedded(AkkaConfigurationBuilder builder, NodeParts node)
     {
+        SingletonLeases.UseByDefault(builder, node.Context.Settings.Config);
         Configure(builder, node);
         builder.AddSetup(new EmbeddedClientSetup(new NodeClient(node)));
+        EmbeddedClients.Register(builder, options => new NodeClient(node, options));
         builder.AddStartup(async (system, _) =>
         {
-            var setup = system.Settings.Setup.Get<LoggerFactorySetup>();
-            var loggers = setup.HasValue ? setup.Value.LoggerFactory : NullLoggerFactory.Instance;
-            // The application may start more actors until the host has started.
-            var started = DependencyResolver.For(system).Resolver.GetService<IHostApplicationLifetime>()?.ApplicationStarted;
-            (started ?? new CancellationToken(canceled: true)).Register(() => ApplicationSingletons.Check(system, loggers));
-            if (await RedisListener.StartAsync(node, node.Context.Queued(loggers)).ConfigureAwait(false) is not { } redis) return;
+            if (await RedisListener.StartAsync(node, node.Context.Queued(LoggersOf(system))).ConfigureAwait(false) is not { } redis) return;
             system.RegisterOnTermination(redis.Abort);
             CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseServiceRequestsDone, "akkakv-redis", async () =>
             {
@@ -169,10 +199,8 @@ public static class AkkaKvHosting
 
         // The node's seeds replace any that the application has given to Akka.
         if (!settings.Cluster.SeedNodes.IsEmpty) builder.AddHocon("akka.cluster.seed-nodes = []", HoconAddMode.Prepend);
-        var roles = (builder.Configuration.HasValue ? builder.Configuration.Value.GetStringList(RolesPath, []) : [])
-            .Concat(settings.Config.GetStringList(RolesPath, [])).Append(Role).Distinct().ToList();
+        AddRole(builder, settings);
         builder
-            .AddHocon(new HoconText().Add(RolesPath, roles).ToString(), HoconAddMode.Prepend)
             .ConfigureLoggers(loggers =>
             {
                 loggers.AddLoggerFactory();
@@ -187,22 +215,29 @@ public static class AkkaKvHosting
             .AddHocon(AkkaKvPersistence.DefaultConfig(), HoconAddMode.Append)
             .AddHocon(EnvelopeSerializer.Config.WithFallback(TracingMailbox.Registration), HoconAddMode.Append)
             .WithRemoting(remote)
-            .WithClustering()
-            .WithSingleton<FounderActor>(
-                "akkakv-claimant", (_, _, _) => FounderActor.Props(node.Context, node.Disk, node.Peers, node.Lifecycle),
-                new ClusterSingletonOptions { Role = Role }, createProxyToo: false);
+            .WithClustering();
+        SingletonLeases.AddWithoutLease(
+            builder, "akkakv-claimant", Role, () => FounderActor.Props(node.Context, node.Disk, node.Peers, node.Lifecycle));
         if (settings.RepairJobs.IsEnabled)
         {
-            builder.WithSingleton<RepairBudgetActor>(
-                "akkakv-repair-budget", (_, _, _) => RepairBudgetActor.Props(node.Context),
-                // The proxy would warn at every start, and throughout a rolling upgrade. 'akkakv repair' shows jobs that wait for it.
-                new ClusterSingletonOptions { Role = Role, LogSingletonIdentificationFailure = false }, createProxyToo: true);
+            SingletonLeases.AddWithoutLease(builder, RepairBudgetName, Role, () => RepairBudgetActor.Props(node.Context));
+            // The proxy would warn at every start, and throughout a rolling upgrade. 'akkakv repair' shows jobs that wait for it.
+            builder.WithSingletonProxy<RepairBudgetActor>(
+                RepairBudgetName, RepairBudgetName, new ClusterSingletonOptions { Role = Role, LogSingletonIdentificationFailure = false });
         }
 
 #if PETABRIDGE_CMD
         PbmHosting.Add(builder, node);
 #endif
         builder.AddStartup((system, registry) => StartAsync(system, registry, node));
+    }
+
+    /// <summary>Adds the node's cluster role to those that the application has configured so far.</summary>
+    private static void AddRole(AkkaConfigurationBuilder builder, NodeSettings settings)
+    {
+        var roles = (builder.Configuration.HasValue ? builder.Configuration.Value.GetStringList(RolesPath, []) : [])
+            .Concat(settings.Config.GetStringList(RolesPath, [])).Append(Role).Distinct().ToList();
+        builder.AddHocon(new HoconText().Add(RolesPath, roles).ToString(), HoconAddMode.Prepend);
     }
 
     private static async Task StartAsync(ActorSystem system, IActorRegistry registry, NodeParts node)
@@ -216,7 +251,8 @@ public static class AkkaKvHosting
 
         node.Lifecycle.PublicPort = ((ExtendedActorSystem)system).Provider.DefaultAddress.Port ?? node.Context.Settings.RemotePort;
         node.Peers.Addresses.Note(node.Context.Self, new NodeAddress(node.Context.Settings.PublicHost, node.Lifecycle.PublicPort));
-        var client = new NodeClient(node);
+        // Typed messages must use the same serializer as the host's own client for this node.
+        var client = AkkaKvHostingExtensions.FindClient(system, serviceKey: null) as NodeClient ?? new NodeClient(node, LoggersOf(system));
         var path = new RequestPath
         {
             Client = client,

@@ -4,12 +4,20 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>The client for the application that hosts a node. It sends requests directly to the node's router, without a socket.</summary>
-internal sealed class NodeClient(NodeParts node) : IAkkaKvClient
+/// <param name="node">The node.</param>
+/// <param name="options">The serializer, timeout and loggers. Connection options are ignored.</param>
+internal sealed class NodeClient(NodeParts node, AkkaKvOptions options) : IAkkaKvClient
 {
     private readonly RetryBudget _budget = new();
 
+    /// <summary>Creates a client with the node's timeout.</summary>
+    public NodeClient(NodeParts node, ILoggerFactory? loggers = null)
+        : this(node, new AkkaKvOptions { Timeout = node.Context.Settings.RequestTimeout, LoggerFactory = loggers })
+    {
+    }
+
     /// <inheritdoc/>
-    public AkkaKvOptions Options { get; } = new AkkaKvOptions { Timeout = node.Context.Settings.RequestTimeout }.Connected();
+    public AkkaKvOptions Options { get; } = options.Connected();
 
     /// <inheritdoc/>
     /// <remarks>Like the other clients, retries transient failures until the timeout. A retried write keeps its write ID.</remarks>

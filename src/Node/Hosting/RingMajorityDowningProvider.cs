@@ -23,7 +23,7 @@ internal sealed class RingMajorityDowningProvider : IDowningProvider
             "Remove your akka.cluster.downing-provider-class setting; AddAkkaKv sets it.");
     }
 
-    /// <summary>Zero, because it is safe for two instances of a cluster singleton or repair job to overlap.</summary>
+    /// <summary>Zero, because the node's own singletons may overlap, and an application's have leases.</summary>
     public TimeSpan DownRemovalMargin => TimeSpan.Zero;
 
     /// <inheritdoc/>

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Akka;
 using Akka.Actor;
 using AkkaKv.Hosting;
 
@@ -28,6 +29,13 @@ internal sealed class ActorLeases(ActorSystem system) : IExtension
         return null;
     }
 
+    /// <summary>Akka does not wait for a release. If it were cut off, the next holder would have to wait until the lease expires.</summary>
+    private async Task<Done> FinishReleasesAsync()
+    {
+        await Task.WhenAll(_acquired.Values.Select(lease => lease.WhenIdle)).ConfigureAwait(false);
+        return Done.Instance;
+    }
+
     private string NameOf(ActorPath owner) => owner.Elements is ["system", _, var type, var shard]
         ? $"{system.Name}-shard-{Uri.UnescapeDataString(type)}-{Uri.UnescapeDataString(shard)}"
         : SingletonPrefixOf(system) + owner;
@@ -36,6 +44,12 @@ internal sealed class ActorLeases(ActorSystem system) : IExtension
     {
         public static Provider Instance { get; } = new();
 
-        public override ActorLeases CreateExtension(ExtendedActorSystem system) => new(system);
+        public override ActorLeases CreateExtension(ExtendedActorSystem system)
+        {
+            var leases = new ActorLeases(system);
+            var shutdown = CoordinatedShutdown.Get(system);
+            shutdown.AddTask(CoordinatedShutdown.PhaseClusterExitingDone, "akkakv-leases", leases.FinishReleasesAsync);
+            return leases;
+        }
     }
 }

@@ -15,6 +15,9 @@ namespace AkkaKv.Hosting;
 /// </remarks>
 public sealed class AkkaKvCoordinationLease : Lease
 {
+    /// <summary>The setting that marks the default lease of a node's actor system, which the application has not configured.</summary>
+    internal const string IsNodeDefaultKey = "is-node-default";
+
     private const string DefaultKeyPrefix = "lock/akka/";
     private const int MaximumNameLength = 256;
 
@@ -22,6 +25,9 @@ public sealed class AkkaKvCoordinationLease : Lease
     private readonly ILoggingAdapter _log;
     private readonly IAkkaKvClient _client;
     private readonly string _key;
+
+    /// <summary>True if the lease must work without any setup, and so makes its prefix strong itself.</summary>
+    private readonly bool _declaresPrefix;
     private readonly LeaseTiming _timing;
     private readonly Lock _gate = new();
 
@@ -41,8 +47,11 @@ public sealed class AkkaKvCoordinationLease : Lease
         CheckRange("heartbeat-interval", timeouts.HeartbeatInterval, TimeSpan.FromMilliseconds(10));
         CheckRange("lease-operation-timeout", timeouts.OperationTimeout, TimeSpan.FromMilliseconds(10));
         (_system, _log) = (system, Logging.GetLogger(system, typeof(AkkaKvCoordinationLease)));
-        _client = ClientOf(system, config.GetString("service-key"));
-        _key = config.GetString("key-prefix", DefaultKeyPrefix) + settings.LeaseName;
+        var isNodeDefault = config.GetBoolean(IsNodeDefaultKey, false);
+        _client = ClientOf(system, config.GetString("service-key"), isNodeDefault);
+        var prefix = config.GetString("key-prefix", DefaultKeyPrefix);
+        _key = prefix + settings.LeaseName;
+        _declaresPrefix = isNodeDefault && prefix == DefaultKeyPrefix;
         _timing = new LeaseTiming(timeouts.HeartbeatTimeout, timeouts.HeartbeatInterval, Margin: timeouts.HeartbeatTimeout / 4);
         // The host's client outlives the actor system, and would otherwise renew the lease forever.
         system.WhenTerminated.ContinueWith(_ => Enqueue(AbandonAsync), TaskScheduler.Default);
@@ -50,6 +59,15 @@ public sealed class AkkaKvCoordinationLease : Lease
 
     /// <summary>The <see cref="AkkaKvLease.FencingToken"/> of the current acquisition, or null if the lease is not held.</summary>
     public long? FencingToken => _grant?.Lease is { IsHeld: true } lease ? lease.FencingToken : null;
+
+    /// <summary>Completes when all calls so far have taken effect.</summary>
+    internal Task WhenIdle
+    {
+        get
+        {
+            lock (_gate) return _calls;
+        }
+    }
 
     private TimeSpan OperationTimeout => Settings.TimeoutSettings.OperationTimeout;
 
@@ -119,10 +137,13 @@ public sealed class AkkaKvCoordinationLease : Lease
         _log.Warning("Could not check that the lease key '{0}' is strong: {1}", _key, failure.Message);
     }
 
-    private static IAkkaKvClient ClientOf(ActorSystem system, string? serviceKey) =>
-        serviceKey is null && system.Settings.Setup.Get<EmbeddedClientSetup>() is { HasValue: true } node
-            ? AkkaKvHostingExtensions.FindClient(system, serviceKey) ?? node.Value.Client
-            : AkkaKvHostingExtensions.ClientOf(system, serviceKey);
+    /// <summary>A node's default lease ignores the host's client, which may belong to another cluster.</summary>
+    private static IAkkaKvClient ClientOf(ActorSystem system, string? serviceKey, bool isNodeDefault)
+    {
+        if (serviceKey is not null || system.Settings.Setup.Get<EmbeddedClientSetup>() is not { HasValue: true } node)
+            return AkkaKvHostingExtensions.ClientOf(system, serviceKey);
+        return isNodeDefault ? node.Value.Client : AkkaKvHostingExtensions.FindClient(system, serviceKey) ?? node.Value.Client;
+    }
 
     private static void CheckRange(string setting, TimeSpan value, TimeSpan least)
     {
@@ -153,11 +174,32 @@ public sealed class AkkaKvCoordinationLease : Lease
         if (_grant is { IsGivenUp: true }) await TryReleaseAsync(deadline.Token).ConfigureAwait(false);
         else await AbandonAsync(earlier).ConfigureAwait(false);
 
-        var name = Settings.OwnerName[..Math.Min(Settings.OwnerName.Length, MaximumNameLength)];
-        var (lease, _) = await LeaseRequest.AcquireAsync(_client, _key, name, _timing, TimeSpan.Zero, deadline.Token).ConfigureAwait(false);
+        var lease = await RequestAsync(deadline.Token).ConfigureAwait(false);
         if (lease is null) return null;
         ActorLeases.Of(_system).Add(this);
         return _grant = new LeaseGrant(lease, _log);
+    }
+
+    private async Task<AkkaKvLease?> RequestAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await SendAsync().ConfigureAwait(false);
+        }
+        // A cluster that was created before 0.6.0 has no rule for the default prefix.
+        catch (AkkaKvException e) when (_declaresPrefix && e.Failure is BadRequest)
+        {
+            await _client.DeclareAsync(new AkkaKvDeclarations().Strong(DefaultKeyPrefix), null, cancellationToken).ConfigureAwait(false);
+            return await SendAsync().ConfigureAwait(false);
+        }
+
+        async Task<AkkaKvLease?> SendAsync()
+        {
+            var name = Settings.OwnerName[..Math.Min(Settings.OwnerName.Length, MaximumNameLength)];
+            var (lease, _) = await LeaseRequest.AcquireAsync(_client, _key, name, _timing, TimeSpan.Zero, cancellationToken)
+                .ConfigureAwait(false);
+            return lease;
+        }
     }
 
     private async Task<bool> TryReleaseAsync(CancellationToken cancellationToken)

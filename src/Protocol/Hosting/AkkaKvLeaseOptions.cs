@@ -36,12 +36,15 @@ public sealed class AkkaKvLeaseOptions : LeaseOptionBase
     /// <summary>The time limit for acquiring or releasing a lease. The default is 5 seconds.</summary>
     public TimeSpan? LeaseOperationTimeout { get; set; }
 
+    internal string ClassName => $"{Class.FullName}, {Class.Assembly.GetName().Name}";
+
     /// <summary>Adds the lease's configuration, and a check of its key prefix at startup.</summary>
     public override void Apply(AkkaConfigurationBuilder builder, Setup? setup = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
         var settings = new HoconText()
-            .Add("lease-class", $"{Class.FullName}, {Class.Assembly.GetName().Name}")
+            .Add("lease-class", ClassName)
+            .Add(AkkaKvCoordinationLease.IsNodeDefaultKey, false)
             .Add("key-prefix", KeyPrefix)
             .Add("service-key", ServiceKey)
             .Add("heartbeat-timeout", HeartbeatTimeout)

@@ -4,6 +4,8 @@ using Akka.Cluster.Sharding;
 using Akka.Hosting;
 using AkkaKv.Hosting;
 using AkkaKv.Protocol;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -24,7 +26,7 @@ public sealed class OwnHostTests
         await Eventually.HoldsAsync(async () => await kv.SendAsync(new Get("name")) is NotFound, "the node serves");
 
         await kv.PutAsync("name", "john");
-        Assert.Equal("john", await kv.GetAsync<string>("name"));
+        Assert.Equal("john", await kv.GetValueAsync<string>("name"));
         Assert.Equal(2, await kv.PutManyAsync([KeyValuePair.Create("a", "1"), KeyValuePair.Create("b", "2")]));
         Assert.Equal(["1", "2"], (await kv.GetManyAsync<string>(["a", "b", "c"])).Values.Order(StringComparer.Ordinal));
         var actor = host.Services.GetRequiredService<IRequiredActor<AkkaKvActor>>().ActorRef;
@@ -103,24 +105,89 @@ public sealed class OwnHostTests
         await host.Services.GetRequiredService<ActorSystem>().Terminate();
     }
 
-    [Fact]
-    public async Task Application_should_keep_its_roles_and_be_warned_about_its_singletons_and_shards()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Either_registration_should_offer_the_client_consumers_declarations_routes_and_log(bool usesAddAkka)
     {
         using var directory = new TempDirectory();
-        var log = new LogLines(LogLevel.Warning);
-        using var host = HostOf(services => services.AddSingleton<ILoggerFactory>(_ => new LoggerFactory([log.AsProvider()])).AddAkka("akkakv", akka => akka
-            .WithClustering(new ClusterOptions { Roles = ["app"] })
-            .WithAkkaKvNode(Alone(directory))
-            .WithSingleton<OwnHostTests>("billing", Props.Empty, createProxyToo: false)
-            .WithShardRegion<OwnHostTests>("orders", _ => Props.Empty, HashCodeMessageExtractor.Create(1, _ => "a"), new ShardOptions())));
+        var log = new LogLines();
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.Logging.ClearProviders().AddProvider(log.AsProvider()).SetMinimumLevel(LogLevel.Warning);
+        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        if (usesAddAkka) builder.Services.AddAkka("akkakv", akka => akka.WithAkkaKvNode(Alone(directory)));
+        else builder.Services.AddAkkaKvNode(Alone(directory), (akka, _) => akka.WithClustering(new ClusterOptions { Roles = ["app"] }));
+        builder.Services.AddAkkaKvDeclarations(new AkkaKvDeclarations().Feed("product/", TimeSpan.FromHours(1)));
+        builder.Services.AddAkkaKvFeedProcessor<string>(
+            "search", "product/", (_, _, _) => throw new InvalidOperationException("The index is down."), new() { Ranges = 1 });
+        if (usesAddAkka) builder.Services.AddAkkaKvClient();
+        await using var app = builder.Build();
+        app.MapAkkaKv();
+        await app.StartAsync();
+
+        await app.Services.GetRequiredService<IAkkaKvClient>().PutAsync("product/1", "tea");
+
+        using var http = new HttpClient { BaseAddress = new Uri(app.Urls.First()) };
+        Assert.Contains("\"tea\"", await http.GetStringAsync(new Uri("/kv/product/1", UriKind.Relative)), StringComparison.Ordinal);
+        using var health = await http.GetAsync(new Uri("/health/ready", UriKind.Relative));
+        Assert.Equal(System.Net.HttpStatusCode.OK, health.StatusCode);
+        await Eventually.HoldsAsync(
+            () => Task.FromResult(log.Lines.Any(line => line.Contains("handler of the consumer 'search'", StringComparison.Ordinal))),
+            "the consumer's failure is logged");
+        await app.StopAsync();
+    }
+
+    [Fact]
+    public async Task Declarations_should_find_the_node_of_an_actor_system_without_a_registered_client()
+    {
+        using var directory = new TempDirectory();
+        using var host = HostOf(services => services.AddAkka("akkakv", akka => akka.WithAkkaKvNode(Alone(directory)))
+            .AddAkkaKvDeclarations(new AkkaKvDeclarations().Strong("seat/")));
+
         await host.StartAsync();
 
-        Assert.Equal(["akkakv", "app"], Akka.Cluster.Cluster.Get(host.Services.GetRequiredService<ActorSystem>()).SelfRoles.Order());
-        var warning = Assert.Single(log.Lines, line => line.Contains("can run twice", StringComparison.Ordinal));
-        Assert.Matches(": billing[^,]*, orders\\.", warning);
         var actor = host.Services.GetRequiredService<IRequiredActor<AkkaKvActor>>().ActorRef;
-        await Eventually.HoldsAsync(async () => await actor.Ask<ClientReply>(new Get("k"), Eventually.Limit) is NotFound, "the node serves");
+        Assert.IsType<Added>(await actor.Ask<ClientReply>(new Add("seat/a", 1), Eventually.Limit));
         await host.StopAsync();
+    }
+
+    [Fact]
+    public async Task Singletons_and_shards_should_hold_leases_by_default_and_release_them_at_a_stop()
+    {
+        using var directory = new TempDirectory();
+        var alone = Alone(directory);
+        var lastToken = 0L;
+        for (var start = 0; start < 2; start++)
+        {
+            using var host = HostOf(services => services.AddAkka("akkakv", akka => akka
+                .WithClustering(new ClusterOptions { Roles = ["app"] })
+                .WithSingleton<TokenActor>("billing", Props.Create(() => new TokenActor()))
+                .WithAkkaKvNode(WithoutStrongLocks)
+                .WithShardRegion<OwnHostTests>(
+                    "orders", _ => Props.Create(() => new TokenActor()), HashCodeMessageExtractor.Create(1, _ => "a"), new ShardOptions())));
+            await host.StartAsync();
+            var actors = host.Services.GetRequiredService<ActorRegistry>();
+
+            var tokens = await Task.WhenAll(
+                actors.Get<TokenActor>().Ask<long>("token", Eventually.Limit), actors.Get<OwnHostTests>().Ask<long>("token", Eventually.Limit));
+
+            Assert.True(tokens[0] > lastToken && tokens[1] > 0);
+            lastToken = tokens[0];
+            Assert.Equal(["akkakv", "app"], Akka.Cluster.Cluster.Get(host.Services.GetRequiredService<ActorSystem>()).SelfRoles.Order());
+            await host.StopAsync();
+        }
+
+        // Like a cluster that was created before 0.6.0.
+        void WithoutStrongLocks(AkkaKvNodeOptions node)
+        {
+            alone(node);
+            node.Hocon += """
+
+                akkakv.cluster { consistency.strong = [], conflicts.siblings = ["lock/"] }
+                akka.cluster { singleton.lease-retry-interval = 100ms, sharding { lease-retry-interval = 100ms, retry-interval = 100ms } }
+                akka.coordination.lease.akkakv.heartbeat-timeout = 1h
+                """;
+        }
     }
 
     [Fact]
@@ -189,5 +256,10 @@ public sealed class OwnHostTests
         builder.Logging.SetMinimumLevel(LogLevel.None);
         services(builder.Services);
         return builder.Build();
+    }
+
+    private sealed class TokenActor : ReceiveActor
+    {
+        public TokenActor() => Receive<string>(_ => Sender.Tell(Context.GetFencingToken()));
     }
 }

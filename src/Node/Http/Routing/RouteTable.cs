@@ -30,11 +30,13 @@ internal static class RouteTable
 
     public static void Map(IEndpointRouteBuilder host)
     {
-        var settings = host.ServiceProvider.GetService<NodeSettings>();
+        var ownServices = NodeServices.Of(host.ServiceProvider);
+        var settings = (ownServices ?? host.ServiceProvider).GetService<NodeSettings>();
         var group = host.MapGroup("");
         // A group's conventions wrap those of its routes, and later ones wrap earlier ones, so PageGate runs first.
         ClusterGate.Guard(group);
         group.Guard();
+        if (ownServices is not null) NodeServices.AddToRequests(group, ownServices);
         foreach (var route in All)
         {
             if (route.Handler is null || route.Condition?.Invoke(settings) == false) continue;
