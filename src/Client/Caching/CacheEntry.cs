@@ -7,7 +7,7 @@ namespace AkkaKv.Protocol;
 /// Layout, little-endian: version (1 byte, 1), <see cref="SetAt"/> (8), <see cref="Until"/> (8), <see cref="Latest"/> (8),
 /// <see cref="Window"/> (8), then the value. <see cref="Never"/> means no expiration, and a window of 0 means no sliding expiration.
 /// </remarks>
-/// <param name="SetAt">When the value was set; a refresh does not change it.</param>
+/// <param name="SetAt">When the value was set; a refresh does not change it. Negative if <see cref="IsProvisional"/>.</param>
 /// <param name="Until">When the entry expires, unless it is refreshed.</param>
 /// <param name="Latest">The absolute expiration, beyond which a refresh cannot extend the entry.</param>
 /// <param name="Window">The sliding expiration.</param>
@@ -19,6 +19,9 @@ internal readonly record struct CacheEntry(long SetAt, long Until, long Latest, 
 
     private const byte FormatVersion = 1;
     private const int HeaderBytes = 1 + 4 * sizeof(long);
+
+    /// <summary>True if the entry was set after an unconfirmed miss, and so yields to any concurrent entry that was not.</summary>
+    public bool IsProvisional => SetAt < 0;
 
     /// <summary>Creates a newly written entry.</summary>
     /// <param name="now">The current time.</param>
@@ -36,6 +39,9 @@ internal readonly record struct CacheEntry(long SetAt, long Until, long Latest, 
         Window == 0
             ? this
             : this with { Until = Window >= Never - now - Window / 8 ? Latest : Math.Min(Latest, now + Window + Window / 8) };
+
+    /// <summary>Dates the entry before all confirmed ones, but keeps its order among the provisional ones.</summary>
+    public CacheEntry AsProvisional() => this with { SetAt = long.MinValue + SetAt };
 
     /// <summary>True while the entry has not expired.</summary>
     public bool IsThere(long now) => now < Until;

@@ -9,6 +9,9 @@ namespace AkkaKv.Protocol;
 /// <para>Reading an entry with a sliding expiration rewrites it, except during the first eighth of its window. The entry therefore expires
 /// 1 to 1.125 windows after its last read. A refresh waits until the rewrite is stored. A read leaves a slow rewrite to the
 /// <see cref="RewriteQueue"/>, so entries stay readable while the cluster cannot accept writes.</para>
+/// <para>While most of a key's replicas are down, a new key cannot be told from one whose entry is only on those replicas. The read is
+/// reported as a miss, so that new sessions work. The caller's next write is then provisional: its context keeps it from replacing an entry
+/// that the read has not seen, and <see cref="Present"/> prefers that entry once its replicas are back.</para>
 /// </remarks>
 internal sealed class ClusterCache : IDistributedCache
 {
@@ -33,6 +36,7 @@ internal sealed class ClusterCache : IDistributedCache
     private readonly string _prefix;
     private readonly TimeProvider _time;
     private readonly RewriteQueue _rewrites;
+    private readonly UnconfirmedMisses _misses;
 
     /// <summary>Creates a cache.</summary>
     /// <param name="client">The client; not disposed with the cache.</param>
@@ -44,6 +48,7 @@ internal sealed class ClusterCache : IDistributedCache
         _prefix = prefix;
         _time = time ?? TimeProvider.System;
         _rewrites = new RewriteQueue(client, _time);
+        _misses = new UnconfirmedMisses(_time);
     }
 
     private long Now => _time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -56,7 +61,7 @@ internal sealed class ClusterCache : IDistributedCache
     public async Task<byte[]?> GetAsync(string key, CancellationToken token = default)
     {
         ArgumentNullException.ThrowIfNull(key);
-        if (await ReadAsync(Id(key), token).ConfigureAwait(false) is not var (entry, rewrite)) return null;
+        if (await ReadAsync(Id(key), isRefresh: false, token).ConfigureAwait(false) is not var (entry, rewrite)) return null;
         if (rewrite is not null)
         {
             var isUrgent = entry.Until - Now is > 0 and < UrgentMilliseconds || _rewrites.IsBehind;
@@ -81,7 +86,10 @@ internal sealed class ClusterCache : IDistributedCache
             : options.AbsoluteExpiration?.ToUnixTimeMilliseconds() ?? CacheEntry.Never;
         if (latest <= now) throw new ArgumentOutOfRangeException(nameof(options), "The absolute expiration must be in the future.");
         var window = options.SlidingExpiration is { } sliding ? Math.Max(1, (long)sliding.TotalMilliseconds) : 0;
-        return StoreAsync(PutOf(Id(key), CacheEntry.Set(now, latest, window, value), now), token);
+        var id = Id(key);
+        var entry = CacheEntry.Set(now, latest, window, value);
+        if (_misses.ContextOf(id) is not { } context) return StoreAsync(PutOf(id, entry, now), token);
+        return StoreAsync(PutOf(id, entry.AsProvisional(), now) with { Context = context }, token);
     }
 
     /// <inheritdoc/>
@@ -93,7 +101,7 @@ internal sealed class ClusterCache : IDistributedCache
     {
         ArgumentNullException.ThrowIfNull(key);
         var id = Id(key);
-        if (await ReadAsync(id, token).ConfigureAwait(false) is not { Rewrite: { } rewrite }) return;
+        if (await ReadAsync(id, isRefresh: true, token).ConfigureAwait(false) is not { Rewrite: { } rewrite }) return;
         await WaitAsync(rewrite, _client.Options.Timeout, token).ConfigureAwait(false);
         var failure = rewrite.IsCompleted ? rewrite.Result : new RequestTimeout(0, 0) { Cause = "The entry has not been extended yet." };
         if (failure is not null) throw RequestBuilder.ExceptionOf(failure, new Get(id));
@@ -107,7 +115,9 @@ internal sealed class ClusterCache : IDistributedCache
     public Task RemoveAsync(string key, CancellationToken token = default)
     {
         ArgumentNullException.ThrowIfNull(key);
-        return RequestBuilder.SendAsync(_client, new Delete(Id(key)), token);
+        var id = Id(key);
+        _misses.Remove(id);
+        return RequestBuilder.SendAsync(_client, new Delete(id), token);
     }
 
     /// <summary>
@@ -142,14 +152,15 @@ internal sealed class ClusterCache : IDistributedCache
     }
 
     /// <summary>Reads an entry, and queues its rewrite if it needs one. Returns null if the entry is missing or has expired.</summary>
-    private async Task<(CacheEntry Entry, Task<RequestFailure?>? Rewrite)?> ReadAsync(ReadOnlyMemory<byte> id, CancellationToken token)
+    private async Task<(CacheEntry Entry, Task<RequestFailure?>? Rewrite)?> ReadAsync(
+        ReadOnlyMemory<byte> id, bool isRefresh, CancellationToken token)
     {
         // Check before the read too, because a rewrite may finish while the old entry is on its way here.
         var pendingRead = _rewrites.PendingReadOf(id);
         var get = new Get(id);
         var read = await RequestBuilder.SendAsync(_client, get, token).ConfigureAwait(false);
-        // After a false miss, the application would replace a session with an empty one, and a refresh would extend nothing.
-        if (IsSloppyMiss(read)) read = await SloppyRead.ConfirmAsync(_client, get, read, token).ConfigureAwait(false);
+        // A refresh returns nothing that a later write could be based on.
+        if (!isRefresh && !TryRecord(id, read)) read = await SloppyRead.ConfirmAsync(_client, get, read, token).ConfigureAwait(false);
         if (read is not Found found || Present(found) is not { } entry) return null;
         var now = Now;
         if (!entry.IsThere(now))
@@ -161,8 +172,16 @@ internal sealed class ClusterCache : IDistributedCache
         return (entry, entry.NeedsTouch(now) ? _rewrites.Add(id, found, entry, now) : null);
     }
 
-    private bool IsSloppyMiss(ClientReply read) =>
-        read is NotFound { IsSloppy: true } || (read is Found { IsSloppy: true } found && Present(found)?.IsThere(Now) != true);
+    /// <summary>Records whether the key's next write must be provisional. Returns false if it must, but too many others must too.</summary>
+    private bool TryRecord(ReadOnlyMemory<byte> id, ClientReply read)
+    {
+        if (read is NotFound { IsSloppy: true } missing) return _misses.TryAdd(id, missing.Context);
+        if (read is Found { IsSloppy: true } found && !HasConfirmedEntry(found)) return _misses.TryAdd(id, found.Context);
+        _misses.Remove(id);
+        return true;
+    }
+
+    private bool HasConfirmedEntry(Found found) => Present(found) is { IsProvisional: false } entry && entry.IsThere(Now);
 
     /// <summary>Waits until a rewrite has an outcome or the limit has passed.</summary>
     private async Task WaitAsync(Task rewrite, TimeSpan limit, CancellationToken token)

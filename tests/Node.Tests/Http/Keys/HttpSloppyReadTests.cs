@@ -1,4 +1,6 @@
 using System.Net;
+using AkkaKv.Protocol;
+using Microsoft.Extensions.Caching.Distributed;
 
 namespace AkkaKv.Node.Tests;
 
@@ -31,6 +33,11 @@ public sealed class HttpSloppyReadTests
         var options = new AkkaKvWriteOptions { Timeout = TimeSpan.FromSeconds(1) };
         await Assert.ThrowsAsync<AkkaKvUnavailableException>(
             () => client.UpdateAsync<int>("cart", (_, update) => update.Delete(), options));
+
+        var cache = new ClusterCache(client, "", time: null);
+        Assert.Null(await cache.GetAsync("cart"));
+        await cache.SetStringAsync("cart", "new session");
+        Assert.Equal("new session", await cache.GetStringAsync("cart"));
     }
 
     [Fact]
