@@ -10,6 +10,9 @@ namespace AkkaKv.Testing;
 /// <param name="firstRules">The rules with which the cluster starts, besides the default ones.</param>
 internal sealed class MemoryCluster(TimeProvider time, IEnumerable<RuleDeclaration> firstRules)
 {
+    /// <summary>That of a default cluster. It only limits the consistency levels of requests.</summary>
+    public const int ReplicationFactor = 3;
+
     private readonly byte[] _contextKey = RandomNumberGenerator.GetBytes(32);
     private ImmutableArray<ReplicaId> _replicas = [];
 

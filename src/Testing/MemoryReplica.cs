@@ -113,6 +113,7 @@ internal sealed class MemoryReplica(MemoryCluster cluster, ReplicaId id, bool ha
 
     private ClientReply HandleOne(IClientRequest request) =>
         RequestLimits.Validate(request, RequestLimits.DefaultValueBytes)
+        ?? RequestLimits.ValidateLevel(request, MemoryCluster.ReplicationFactor, dataCenter: "")
         ?? (request is ClientRequest keyed ? cluster.CheckStrongRules(keyed, hasMajority) : null)
         ?? (request is WriteRequest write && (write is Add || cluster.IsStrong(write.Key))
             ? _results.Once(write, first => CheckStrongConditions(first) ?? Execute(first))

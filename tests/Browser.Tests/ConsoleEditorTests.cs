@@ -23,7 +23,7 @@ public sealed class ConsoleEditorTests(ConsoleInBrowser browser)
         await page.Tab.GetByLabel("Value", new PageGetByLabelOptions { Exact = true }).FillAsync("[1,]");
         await page.Button("Save").ClickAsync();
         await ConsolePage.SeesAsync(page.Tab.Locator(".key-detail"), "not valid JSON");
-        Assert.Equal("[1]", await kv.GetAsync<string>("settings"));
+        Assert.Equal("[1]", await kv.GetValueAsync<string>("settings"));
 
         await page.Button("Cancel").ClickAsync();
         await kv.PutAsync("settings", "changed");

@@ -35,7 +35,7 @@ public sealed class AspireTests
             Assert.Equal(["kv_n1", "kv_n2", "kv_n3"], cluster.Snapshot.HealthReports.Select(report => report.Name[..5]).Order());
             await using var application = await ConnectAsync(host);
             var client = application.GetRequiredService<IAkkaKvClient>();
-            Assert.Equal("hello", await client.GetAsync<string>("greeting"));
+            Assert.Equal("hello", await client.GetValueAsync<string>("greeting"));
             using var http = host.CreateHttpClient("kv", "n3");
             Assert.Contains("orders/", await http.GetStringAsync("/cluster/status", limit.Token), StringComparison.Ordinal);
             data = Assert.Single(Directory.GetDirectories(temporary.Path, "akkakv-dev-*"));
@@ -52,7 +52,7 @@ public sealed class AspireTests
         using var folder = new TempDirectory();
 
         await RunAsync(client => client.PutAsync("greeting", "hello"));
-        await RunAsync(async client => Assert.Equal("hello", await client.GetAsync<string>("greeting")));
+        await RunAsync(async client => Assert.Equal("hello", await client.GetValueAsync<string>("greeting")));
 
         async Task RunAsync(Func<IAkkaKvClient, Task> use)
         {

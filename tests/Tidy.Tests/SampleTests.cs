@@ -25,6 +25,6 @@ public partial class SampleTests
         from use in Superseded().Matches(File.ReadAllText(path))
         select $"{Repository.Relative(path)} uses {use.Value}; see docs/reference/dotnet.md#superseded-members.");
 
-    [GeneratedRegex(@"\b(GetAsync<|Consistency\.[A-Z]|(TryAddAsync|AkkaKvException|Repetition|AkkaKvClient|AkkaKvClientOptions|KvRouter)\b)")]
+    [GeneratedRegex(@"\b(Consistency\.[A-Z]|(TryAddAsync|AkkaKvException|Repetition|AkkaKvClient|AkkaKvClientOptions|KvRouter)\b)")]
     private static partial Regex Superseded();
 }

@@ -15,7 +15,8 @@ internal static class UpdateCommand
         var command = new Command("update", Description);
         var key = new KeyArgument(command);
         var changes = new UpdateOptions(command);
-        var timeToLive = Durations.LongOption("--ttl", "Time until the key expires [default: keep its expiry]");
+        var timeToLive = Durations.LongOption("--ttl", "Time until a set, a map or a new counter expires [default: keep its expiry]");
+        var extend = new Option<bool>("--extend") { Description = "Apply --ttl to an existing counter too" };
         var quorum = QuorumOption.Create("--w", "-w", "Replicas that must have synced the update to disk");
         var context = new Option<string?>("--context")
         {
@@ -23,6 +24,7 @@ internal static class UpdateCommand
             HelpName = "TOKEN",
         };
         command.Add(timeToLive);
+        command.Add(extend);
         command.Add(quorum);
         command.Add(context);
         var client = new ClientOptions(command, TimeSpan.FromSeconds(10), "Timeout, including retries");
@@ -31,7 +33,8 @@ internal static class UpdateCommand
         {
             var keyBytes = key.Read(parsed);
             var request = KvRequest.Update(
-                keyBytes, changes.ReadBody(parsed), parsed.GetValue(quorum), parsed.GetValue(context), parsed.GetValue(timeToLive));
+                keyBytes, changes.ReadBody(parsed), parsed.GetValue(quorum), parsed.GetValue(context), parsed.GetValue(timeToLive),
+                parsed.GetValue(extend));
             using var connection = client.Connect(parsed, terminal);
             var response = await connection.SendAsync(request, client.TimeoutOf(parsed), cancellationToken);
             if (!response.IsSuccess)

@@ -98,10 +98,11 @@ internal sealed record KvRequest
     };
 
     /// <summary>Changes a counter, set or map.</summary>
-    public static KvRequest Update(ReadOnlySpan<byte> key, byte[] json, string? quorum, string? context, TimeSpan? timeToLive) => new()
+    public static KvRequest Update(
+        ReadOnlySpan<byte> key, byte[] json, string? quorum, string? context, TimeSpan? timeToLive, bool extendsExpiry) => new()
     {
         Method = HttpMethod.Post,
-        Target = TargetOf("/kv:update", key, ("w", quorum), ("ttl", SecondsOf(timeToLive))),
+        Target = TargetOf("/kv:update", key, ("w", quorum), ("ttl", SecondsOf(timeToLive)), ("extend", extendsExpiry ? "true" : null)),
         Body = json,
         ContentType = "application/json",
         WriteId = WriteIds.NextStamp(),

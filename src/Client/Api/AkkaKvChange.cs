@@ -56,7 +56,7 @@ public sealed class AkkaKvChange<T>
         ? new AkkaKvEntry<T>(changed.Key, changed.Row, _serializer, decodesOnUse: true)
         : new AkkaKvEntry<T>(KeyBytes, default);
 
-    /// <summary>The value of a put; the default for the other kinds.</summary>
+    /// <summary>The value of a put. For the other kinds, this is null, or throws if the type cannot be null.</summary>
     /// <exception cref="AkkaKvSiblingsException">The key has different concurrent values that the type cannot merge.</exception>
     /// <exception cref="AkkaKvRequestException">The value is not a valid <typeparamref name="T"/>.</exception>
     public T? Value => Entry.Value;

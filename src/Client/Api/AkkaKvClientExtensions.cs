@@ -17,24 +17,12 @@ public static class AkkaKvClientExtensions
         /// <exception cref="AkkaKvRequestException">The key could not be read.</exception>
         public Task<T?> GetValueAsync<T>(string key, CancellationToken cancellationToken = default)
             where T : class? =>
-            client.GetAsync<T>(key, null, cancellationToken);
+            client.GetValueAsync<T>(key, null, cancellationToken);
 
         /// <inheritdoc cref="GetValueAsync{T}(IAkkaKvClient, string, CancellationToken)"/>
         [OverloadResolutionPriority(1)]
-        public Task<T?> GetValueAsync<T>(string key, AkkaKvReadOptions? options, CancellationToken cancellationToken = default)
-            where T : class? =>
-            client.GetAsync<T>(key, options, cancellationToken);
-
-        /// <summary>Superseded by <c>GetValueAsync</c>, because this returns the default, such as 0, for a key without a value.</summary>
-        /// <exception cref="AkkaKvRequestException">The key could not be read.</exception>
-        [EditorBrowsable(EditorBrowsableState.Never)]
-        public Task<T?> GetAsync<T>(string key, CancellationToken cancellationToken = default) =>
-            client.GetAsync<T>(key, null, cancellationToken);
-
-        /// <inheritdoc cref="GetAsync{T}(IAkkaKvClient, string, CancellationToken)"/>
-        [OverloadResolutionPriority(1)]
-        [EditorBrowsable(EditorBrowsableState.Never)]
-        public async Task<T?> GetAsync<T>(string key, AkkaKvReadOptions? options, CancellationToken cancellationToken = default)
+        public async Task<T?> GetValueAsync<T>(string key, AkkaKvReadOptions? options, CancellationToken cancellationToken = default)
+            where T : class?
         {
             var get = RequestBuilder.Get(KeyText.ToBytes(key), options, omitsMetadata: true);
             return await RequestBuilder.SendAsync(client, get, cancellationToken).ConfigureAwait(false) is Found found

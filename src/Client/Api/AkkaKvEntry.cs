@@ -38,12 +38,13 @@ public sealed class AkkaKvEntry<T>
     /// <summary>True if the key has a value.</summary>
     public bool Exists { get; }
 
-    /// <summary>The value, or the default if there is none. Siblings are merged with <see cref="IMergeable{T}"/>.</summary>
+    /// <summary>The value, or null if there is none. Siblings are merged with <see cref="IMergeable{T}"/>.</summary>
     /// <exception cref="AkkaKvSiblingsException">The <see cref="Siblings"/> differ, and the type cannot merge them.</exception>
     /// <exception cref="AkkaKvRequestException">
     /// The entry is from a watch or a listing, and is not a valid <typeparamref name="T"/>.
     /// </exception>
-    public T? Value => _resolved is null ? default : _resolved.Value.Value;
+    /// <exception cref="InvalidOperationException">There is no value, and <typeparamref name="T"/> cannot be null.</exception>
+    public T? Value => _resolved is null ? MissingValue.Of<T>(KeyText.Of(KeyBytes)) : _resolved.Value.Value;
 
     /// <summary>The concurrent values, oldest first. Usually there is only one.</summary>
     /// <exception cref="AkkaKvRequestException">

@@ -5,8 +5,8 @@ namespace AkkaKv;
 
 /// <summary>Counters, sets and maps whose concurrent changes the cluster merges. A change is as available as a put.</summary>
 /// <remarks>
-/// A change creates a missing key, unless it only removes. It keeps the key's expiry, unless its options have a TTL, which then starts
-/// again. <see cref="AkkaKvWriteOptions.IfMatch"/> is not supported. To get the new value in the same request, pass a
+/// A change creates a missing key, unless it only removes. A TTL in the options starts again with each change of a set or map, but applies
+/// only to a new counter. <see cref="AkkaKvWriteOptions.IfMatch"/> is not supported. To get the new value in the same request, pass a
 /// <see cref="MergeableUpdate"/> to <see cref="IAkkaKvClient.SendAsync"/>.
 /// </remarks>
 public static class AkkaKvMergeableExtensions
@@ -29,11 +29,8 @@ public static class AkkaKvMergeableExtensions
         /// <param name="timeToLive">How long a new counter lives. An existing counter keeps its expiry.</param>
         /// <param name="cancellationToken">Stops the wait, not the request.</param>
         /// <exception cref="AkkaKvRequestException">Nothing was added, or the outcome is unknown.</exception>
-        public async Task IncrementAsync(string key, long by, TimeSpan timeToLive, CancellationToken cancellationToken = default)
-        {
-            var update = new UpdateCounter(KeyText.ToBytes(key), by) { KeepsExpiry = true };
-            await ApplyAsync(client, update, new AkkaKvWriteOptions { TimeToLive = timeToLive }, cancellationToken).ConfigureAwait(false);
-        }
+        public Task IncrementAsync(string key, long by, TimeSpan timeToLive, CancellationToken cancellationToken = default) =>
+            client.IncrementAsync(key, by, new AkkaKvWriteOptions { TimeToLive = timeToLive }, cancellationToken);
 
         /// <summary>Returns the value of a counter or any stored integer; 0 if the key has no value.</summary>
         /// <exception cref="AkkaKvRequestException">The key could not be read, or does not hold an integer.</exception>

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using AkkaKv.Protocol;
 
 namespace AkkaKv;
@@ -16,13 +15,9 @@ public sealed class AkkaKvTransaction
     }
 
     /// <summary>Returns a key's value, or null if it has none. The transaction commits only if the key is unchanged.</summary>
-    public Task<T?> GetValueAsync<T>(string key)
+    public async Task<T?> GetValueAsync<T>(string key)
         where T : class? =>
-        GetAsync<T>(key);
-
-    /// <summary>Superseded by <see cref="GetValueAsync"/>, because this returns the default, such as 0, for a missing key.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public async Task<T?> GetAsync<T>(string key) => Decode<T>(await _buffer.GetAsync(KeyText.ToBytes(key)).ConfigureAwait(false));
+        Decode<T>(await _buffer.GetAsync(KeyText.ToBytes(key)).ConfigureAwait(false));
 
     /// <summary>Returns when a key's value expires; null if it never does, or if there is none. This also reads the key.</summary>
     /// <remarks>A time to live that is set in this transaction starts at the commit, so its result is an estimate.</remarks>
@@ -74,6 +69,10 @@ public sealed class AkkaKvTransaction
         ArgumentNullException.ThrowIfNull(lease);
         _buffer.Require(TransactionCondition.HoldsLock(lease.Key, lease.FencingToken));
     }
+
+    /// <summary>Discards all writes, so that the transaction changes nothing. The callback's result is still returned.</summary>
+    /// <remarks>A later write throws. The callback still runs again if a key that it has read has changed.</remarks>
+    public void Abort() => _buffer.Abort();
 
     internal async Task<T?> GetNullableAsync<T>(string key)
         where T : struct =>

@@ -13,6 +13,10 @@ public static class AkkaKvTransactionExtensions
         /// <exception cref="AkkaKvRequestException">
         /// Nothing was changed, unless this is an <see cref="AkkaKvTimeoutException"/>.
         /// </exception>
+        /// <exception cref="InvalidOperationException">
+        /// This was called inside another transaction's callback, or the callback wrote and then returned false without calling
+        /// <see cref="AkkaKvTransaction.Abort"/>. Nothing was changed.
+        /// </exception>
         public Task<T> TransactAsync<T>(Func<AkkaKvTransaction, Task<T>> body, CancellationToken cancellationToken = default)
         {
             ArgumentNullException.ThrowIfNull(body);
@@ -37,6 +41,7 @@ public static class AkkaKvTransactionExtensions
         public async Task<Transacted> TransactAsync(Transact request, CancellationToken cancellationToken = default)
         {
             ArgumentNullException.ThrowIfNull(request);
+            if (!request.IsReadOnly) TransactionCallback.RejectNesting();
             var (reply, retry) = await TransactionSender.Of(client).SendAsync(request, cancellationToken).ConfigureAwait(false);
             reply = WriteRetries.Report(reply, isUncertain: request is { WriteId.IsRetry: true, IsReadOnly: false });
             return reply as Transacted ?? throw TransactionRunner.ExceptionOf((RequestFailure)reply, retry);

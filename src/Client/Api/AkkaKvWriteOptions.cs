@@ -6,7 +6,11 @@ namespace AkkaKv;
 public sealed class AkkaKvWriteOptions
 {
     /// <summary>Time until the value expires, from 1 ms to 36,500 days; null for never.</summary>
+    /// <remarks>An existing counter keeps its expiry, unless <see cref="ExtendsExpiry"/> is set.</remarks>
     public TimeSpan? TimeToLive { get; init; }
+
+    /// <summary>True to start a counter's <see cref="TimeToLive"/> again with each increment, as every other write does.</summary>
+    public bool ExtendsExpiry { get; init; }
 
     /// <summary>
     /// Writes only if the key still has this <see cref="AkkaKvEntry{T}.ETag"/>; an empty string requires that the key has no value.

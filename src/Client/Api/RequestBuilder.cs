@@ -52,6 +52,7 @@ internal static class RequestBuilder
         return update with
         {
             TimeToLive = options?.TimeToLive,
+            KeepsExpiry = update.KeepsExpiry && options is not { ExtendsExpiry: true },
             Context = options?.Context ?? default,
             W = options?.Consistency ?? Consistency.Default,
             IsStrict = options?.IsStrict ?? false,

@@ -33,6 +33,7 @@ internal sealed class TransactionRunner(IAkkaKvClient client, CancellationToken 
 
     public async Task<T> RunAsync<T>(Func<AkkaKvTransaction, Task<T>> body)
     {
+        TransactionCallback.RejectNesting();
         var wasTooSlow = false;
         while (true)
         {
@@ -60,7 +61,7 @@ internal sealed class TransactionRunner(IAkkaKvClient client, CancellationToken 
             wasTooSlow = true;
         }
 
-        async Task<T> InvokeAsync(TransactionBuffer buffer) => await body(new(client.Options, buffer)).ConfigureAwait(false);
+        Task<T> InvokeAsync(TransactionBuffer buffer) => TransactionCallback.RunAsync(client, buffer, body);
     }
 
     /// <summary>Sends nothing if another call of this client is updating one of the keys, because one of the two would fail.</summary>

@@ -15,6 +15,7 @@ internal static class WriteSender
     public static async Task<(ClientReply Reply, WriteRequest Retry)> SendAsync(
         IAkkaKvClient client, WriteRequest write, CancellationToken cancellationToken)
     {
+        TransactionCallback.RejectDirectWrite(client, write.Key);
         if (write.WriteId is not null)
         {
             var result = await client.SendAsync(write, cancellationToken).ConfigureAwait(false);
@@ -60,6 +61,7 @@ internal static class WriteSender
     public static async Task<(ClientReply Reply, WriteRequest Retry)[]> SendAllAsync(
         IAkkaKvClient client, MultiPut batch, CancellationToken cancellationToken)
     {
+        foreach (var write in batch.Writes) TransactionCallback.RejectDirectWrite(client, write.Key);
         var pool = PoolOf(client);
         var sent = batch with { Writes = [.. batch.Writes.Select(write => write with { WriteId = pool.Take(Token.Of(write.Key.Span)) })] };
         // A value that is too large gets a clearer error when it is sent alone.

@@ -53,6 +53,23 @@ internal sealed class TransactionBuffer(Func<ReadOnlyMemory<byte>, Task<Transact
     private readonly Dictionary<ReadOnlyMemory<byte>, List<ClientRequest>> _writesByKey = new(KeyComparer.Instance);
     private readonly List<TransactionCondition> _required = [];
     private bool _hasEnded;
+    private bool _isAborted;
+
+    public bool HasEnded
+    {
+        get
+        {
+            lock (_gate) return _hasEnded;
+        }
+    }
+
+    public bool HasWrites
+    {
+        get
+        {
+            lock (_gate) return _writes.Count > 0;
+        }
+    }
 
     /// <summary>The total number of reads, conditions and writes.</summary>
     public int EntryCount
@@ -96,6 +113,25 @@ internal sealed class TransactionBuffer(Func<ReadOnlyMemory<byte>, Task<Transact
         lock (_gate) return _writesByKey.ContainsKey(key);
     }
 
+    /// <summary>True if the key has been read or written.</summary>
+    public bool Uses(ReadOnlyMemory<byte> key)
+    {
+        lock (_gate) return _reads.ContainsKey(key) || _writesByKey.ContainsKey(key);
+    }
+
+    /// <summary>Discards the writes and the required conditions, and accepts no more. The reads must still be validated.</summary>
+    public void Abort()
+    {
+        lock (_gate)
+        {
+            ThrowIfEnded();
+            _isAborted = true;
+            _writes.Clear();
+            _writesByKey.Clear();
+            _required.Clear();
+        }
+    }
+
     /// <param name="commits">False to keep only the reads.</param>
     public TransactionRun End(bool commits)
     {
@@ -137,6 +173,7 @@ internal sealed class TransactionBuffer(Func<ReadOnlyMemory<byte>, Task<Transact
         lock (_gate)
         {
             ThrowIfEnded();
+            if (_isAborted) throw new InvalidOperationException("The transaction has been aborted. Return from its callback after Abort.");
             list.Add(entry);
         }
     }

@@ -38,6 +38,7 @@ internal sealed class UpdateQueue(IAkkaKvClient client)
         cancellationToken.ThrowIfCancellationRequested();
 
         var (keyBytes, serializer) = (KeyText.ToBytes(key), client.Options.Serializer);
+        TransactionCallback.RejectDirectWrite(client, keyBytes);
         options ??= new();
         var canMerge = merge is not null || typeof(T).IsAssignableTo(typeof(IMergeable<T>));
         AkkaKvUpdateResult<T> result = null!;

@@ -32,7 +32,8 @@ public sealed record GetValue<T>(string Key) : ValueRequest(Key)
     internal override async Task<object> RunAsync(IAkkaKvClient client)
     {
         var entry = await client.GetEntryAsync<T>(Key, Options).ConfigureAwait(false);
-        return new ValueRead<T>(Key, entry.Exists, entry.Value) { ETag = entry.ETag, Context = entry.Context, IsSloppy = entry.IsSloppy };
+        var value = entry.Exists ? entry.Value : default;
+        return new ValueRead<T>(Key, entry.Exists, value) { ETag = entry.ETag, Context = entry.Context, IsSloppy = entry.IsSloppy };
     }
 }
 
@@ -87,9 +88,16 @@ public abstract record UpdateValue<T>(string Key) : ValueRequest(Key)
 /// <typeparam name="T">The type of the value.</typeparam>
 /// <param name="Key">The key.</param>
 /// <param name="Exists">True if the key has a value.</param>
-/// <param name="Value">The value, or the default if there is none. Siblings are merged as in <see cref="AkkaKvEntry{T}.Value"/>.</param>
-public sealed record ValueRead<T>(string Key, bool Exists, [property: JsonIgnore] T? Value)
+/// <param name="Value">The value. Siblings are merged as in <see cref="AkkaKvEntry{T}.Value"/>.</param>
+public sealed record ValueRead<T>(string Key, bool Exists, T? Value)
 {
+    private readonly T? _value = Value;
+
+    /// <summary>The value, or null if there is none.</summary>
+    /// <exception cref="InvalidOperationException">There is no value, and <typeparamref name="T"/> cannot be null.</exception>
+    [JsonIgnore]
+    public T? Value { get => Exists ? _value : MissingValue.Of<T>(Key); init => _value = value; }
+
     /// <inheritdoc cref="AkkaKvEntry{T}.ETag"/>
     public string ETag { get; init; } = "";
 
@@ -100,7 +108,14 @@ public sealed record ValueRead<T>(string Key, bool Exists, [property: JsonIgnore
     public bool IsSloppy { get; init; }
 
     [JsonProperty]
-    internal byte[]? EncodedValue { get => RemoteValue.Encode(Value); init => Value = RemoteValue.Decode<T>(value); }
+    internal byte[]? EncodedValue { get => RemoteValue.Encode(_value); init => _value = RemoteValue.Decode<T>(value); }
+
+    /// <summary>Does not throw, so that a pattern can test <paramref name="exists"/>.</summary>
+    public void Deconstruct(out string key, out bool exists, out T? value) => (key, exists, value) = (Key, Exists, _value);
+
+    /// <inheritdoc/>
+    public override string ToString() =>
+        Exists ? $"ValueRead {{ Key = {Key}, Exists = True, Value = {_value} }}" : $"ValueRead {{ Key = {Key}, Exists = False }}";
 }
 
 /// <summary>An <see cref="UpdateValue{T}"/> has completed.</summary>

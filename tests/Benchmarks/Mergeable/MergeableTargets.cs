@@ -69,7 +69,7 @@ internal sealed class CounterTarget(IAkkaKvClient client, string prefix, int cou
         Interlocked.Increment(ref _acknowledged[row]);
     }
 
-    protected override async Task<bool> IsCorrectAsync(int row) => await client.GetAsync<long>(KeyOf(row)) == _acknowledged[row];
+    protected override async Task<bool> IsCorrectAsync(int row) => (await client.GetValueAsync<long>(KeyOf(row)) ?? 0) == _acknowledged[row];
 }
 
 internal enum SetChanges

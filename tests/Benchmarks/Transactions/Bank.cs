@@ -60,9 +60,9 @@ internal sealed class AkkaKvBank(AkkaKvDriver driver, bool readsInClient) : Bank
         ? driver.ClientOf(lane).TransactAsync(new Transact([], [new Add(from, -1), new Add(to, 1)]))
         : driver.ClientOf(lane).TransactAsync(async transaction =>
         {
-            var balances = await Task.WhenAll(transaction.GetAsync<long>(from), transaction.GetAsync<long>(to)).ConfigureAwait(false);
-            transaction.Put(from, balances[0] - 1);
-            transaction.Put(to, balances[1] + 1);
+            var balances = await Task.WhenAll(transaction.GetValueAsync<long>(from), transaction.GetValueAsync<long>(to)).ConfigureAwait(false);
+            transaction.Put(from, (balances[0] ?? 0) - 1);
+            transaction.Put(to, (balances[1] ?? 0) + 1);
         });
 
     protected override async Task<long> SumAsync(string[] keys) =>

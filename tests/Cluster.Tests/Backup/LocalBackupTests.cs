@@ -26,7 +26,7 @@ public sealed class LocalBackupTests : IDisposable
         var complete = await BackUpAsync(cluster, expectedMode: null);
 
         var transfers = Enumerable.Range(0, 4).Select(account => TransferUntilFailureAsync(cluster, account)).ToList();
-        await Eventually.HoldsAsync(async () => await cluster.Client.GetAsync<int>($"{Accounts}to3") > 10, "transfers are running");
+        await Eventually.HoldsAsync(async () => (await cluster.Client.GetValueAsync<int>($"{Accounts}to3") ?? 0) > 10, "transfers are running");
         await cluster.StopNodeAsync(1);
         var acknowledged = await Task.WhenAll(transfers);
         await cluster.PutAsync(("during", "outage"));
@@ -52,9 +52,9 @@ public sealed class LocalBackupTests : IDisposable
         Assert.Equal(collections, await DescribeAsync(target));
         foreach (var (account, count) in acknowledged.Index())
         {
-            var received = await target.Client.GetAsync<int>($"{Accounts}to{account}");
+            var received = await target.Client.GetValueAsync<int>($"{Accounts}to{account}") ?? 0;
             Assert.InRange(received, count, count + 1);
-            Assert.Equal(-received, await target.Client.GetAsync<int>($"{Accounts}from{account}"));
+            Assert.Equal(-received, await target.Client.GetValueAsync<int>($"{Accounts}from{account}") ?? 0);
         }
 
         await cluster.StartNodeAsync(1, Hocon);
@@ -68,7 +68,7 @@ public sealed class LocalBackupTests : IDisposable
         await using var cluster = await InProcessCluster.StartAsync(["west", "east"], Hocon);
         var collections = await FillAsync(cluster);
         var transfers = Enumerable.Range(0, 4).Select(account => TransferUntilFailureAsync(cluster, account)).ToList();
-        await Eventually.HoldsAsync(async () => await cluster.Client.GetAsync<int>($"{Accounts}to3") > 10, "transfers are running");
+        await Eventually.HoldsAsync(async () => (await cluster.Client.GetValueAsync<int>($"{Accounts}to3") ?? 0) > 10, "transfers are running");
         await cluster.StopNodeAsync(1);
         var acknowledged = await Task.WhenAll(transfers);
         await cluster.StopNodeAsync(0);
@@ -82,7 +82,7 @@ public sealed class LocalBackupTests : IDisposable
         await target.SendAsync<Found>(new Get("during"));
         Assert.Equal(collections, await DescribeAsync(target));
         foreach (var (account, count) in acknowledged.Index())
-            Assert.InRange(await target.Client.GetAsync<int>($"{Accounts}to{account}"), count, count + 1);
+            Assert.InRange(await target.Client.GetValueAsync<int>($"{Accounts}to{account}") ?? 0, count, count + 1);
     }
 
     [Fact]

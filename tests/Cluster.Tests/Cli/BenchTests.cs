@@ -17,7 +17,7 @@ public sealed class BenchTests
         await using var kv = new InMemoryAkkaKv();
         var run = new BenchRun(kv, Shape, _time);
         await run.FillAsync(CancellationToken.None);
-        for (var key = 0; key < Shape.Keys; key++) Assert.Equal(100, (await kv.GetAsync<byte[]>($"bench/{key}"))!.Length);
+        for (var key = 0; key < Shape.Keys; key++) Assert.Equal(100, (await kv.GetValueAsync<byte[]>($"bench/{key}"))!.Length);
 
         var result = await run.MeasureAsync(CancellationToken.None);
 

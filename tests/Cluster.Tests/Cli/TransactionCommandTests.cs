@@ -22,7 +22,7 @@ public sealed class TransactionCommandTests(RedisNodes nodes)
         await nodes.Cluster.JsonAsync("txn", folder["txn.json"]);
         var again = await nodes.Cluster.RunAsync("txn", folder["txn.json"], "--json");
 
-        Assert.Equal("Zoë", await nodes.Cluster.Client.GetAsync<string>(key));
+        Assert.Equal("Zoë", await nodes.Cluster.Client.GetValueAsync<string>(key));
         Assert.Equal((ExitCode.ConditionFailed, 1), (again.ExitCode, JsonElement.Parse(again.Error).GetProperty("condition").GetInt32()));
     }
 }

@@ -38,7 +38,7 @@ public sealed class CollectionReadTests(CollectionNodes nodes) : IDisposable
         foreach (var (key, text) in listed)
         {
             Assert.Equal(text, (await Cluster.RunAsync("get", key)).Text.TrimEnd());
-            Assert.Equal(text, await kv.TransactAsync(tx => tx.GetAsync<string>(key)));
+            Assert.Equal(text, await kv.TransactAsync(tx => tx.GetValueAsync<string>(key)));
             using var response = await _http.PostAsJsonAsync("/kv:txn", new { then = new[] { new { op = "get", key } } });
             Assert.Equal(text, (await response.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("results")[0].GetProperty("value").GetString());
             var (json, type, size) = (JsonElement.Parse(text), key.Split(':')[1], key.Contains("small", StringComparison.Ordinal) ? 1 : 60);
@@ -63,14 +63,14 @@ public sealed class CollectionReadTests(CollectionNodes nodes) : IDisposable
         await redis.HashSetAsync("hash", "name", "Zoë");
 
         Assert.StartsWith("""{"offset":0""", await _http.GetStringAsync("/kv:elements?key=redis/2/hash"), StringComparison.Ordinal);
-        Assert.Equal($$"""{"visits":1,{{fields}},"name":"Zoë"}""", await kv.GetAsync<string>("redis/2/hash"));
+        Assert.Equal($$"""{"visits":1,{{fields}},"name":"Zoë"}""", await kv.GetValueAsync<string>("redis/2/hash"));
         await kv.UpdateAsync<Profile>("redis/2/hash", old => old! with { Visits = old.Visits + 1 }, (_, newer) => newer);
         Assert.Equal((3, 602), (await redis.HashIncrementAsync("hash", "visits"), await redis.HashLengthAsync("hash")));
         Assert.NotNull(await redis.KeyTimeToLiveAsync("hash"));
 
         await redis.HashSetAsync("hash", [new("a", new string('a', 600_000)), new("b", new string('b', 600_000))]);
         await Assert.ThrowsAsync<AkkaKvException>(() => kv.UpdateAsync<Profile>("redis/2/hash", old => old! with { Visits = 9 }, (_, newer) => newer));
-        Assert.Equal(604, SizeOf(await kv.GetAsync<string>("redis/2/hash")));
+        Assert.Equal(604, SizeOf(await kv.GetValueAsync<string>("redis/2/hash")));
     }
 
     [Fact]

@@ -136,7 +136,7 @@ internal sealed class WanCluster : IAsyncDisposable
     public async Task IncrementAsync(string dataCenter, int expected)
     {
         await using var client = Connect(dataCenter);
-        Assert.Equal(expected, await client.GetAsync<int>("strong/counter"));
+        Assert.Equal(expected, await client.GetValueAsync<int>("strong/counter") ?? 0);
         await client.PutAsync("strong/counter", expected + 1);
     }
 

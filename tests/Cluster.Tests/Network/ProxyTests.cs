@@ -89,7 +89,7 @@ public sealed class ProxyTests(ProxyTests.Nodes nodes) : IClassFixture<ProxyTest
         await kv.PutAsync(key, value);
         Assert.True(await changes.MoveNextAsync().AsTask().WaitAsync(TimeSpan.FromMinutes(1)));
         Assert.Equal(value, changes.Current.Value);
-        Assert.Equal(value, await kv.GetAsync<string>(key));
+        Assert.Equal(value, await kv.GetValueAsync<string>(key));
         var sums = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => kv.AddAsync($"strong/{key}", 1)));
         Assert.Equal(Enumerable.Range(1, 20).Select(sum => (long)sum), sums.Order());
     }

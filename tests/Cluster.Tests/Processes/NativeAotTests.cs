@@ -17,7 +17,7 @@ public sealed class NativeAotTests
         await using var kv = new InMemoryAkkaKv(new AkkaKvOptions { Serializer = AkkaKvSerializer.Json(ShopJson.Default.Options) });
 
         await kv.PutAsync("cart", new Cart { Items = { "apple" } });
-        Console.WriteLine($"items: {string.Join(',', (await kv.GetAsync<Cart>("cart")).Items)}");
+        Console.WriteLine($"items: {string.Join(',', (await kv.GetValueAsync<Cart>("cart")).Items)}");
 
         await kv.PutAsync("payment", new Payment { Amount = 1 });
         try
@@ -29,7 +29,7 @@ public sealed class NativeAotTests
             Console.WriteLine("derived type rejected");
         }
 
-        Console.WriteLine($"amount: {(await kv.GetAsync<Payment>("payment")).Amount}");
+        Console.WriteLine($"amount: {(await kv.GetValueAsync<Payment>("payment")).Amount}");
 
         class Cart { public List<string> Items { get; } = new(); }
         class Payment { public int Amount { get; set; } }

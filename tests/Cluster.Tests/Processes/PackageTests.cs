@@ -141,7 +141,7 @@ public sealed class PackageTests(BuiltRelease release) : IClassFixture<BuiltRele
             await using (var kv = AkkaKvCluster.Connect(new AkkaKvOptions { Endpoints = [node.HttpAddress.ToString()], Timeout = patience }))
                 await kv.PutAsync("plum", "blue");
             await using (var kv = AkkaKvClient.Connect([$"127.0.0.1:{args[1]}"], new AkkaKvClientOptions { Timeout = patience }))
-                Console.Write(await kv.GetAsync<string>("plum"));
+                Console.Write(await kv.GetValueAsync<string>("plum"));
             await node.StopAsync();
             """", LoopbackPorts.Reserve().ToString(CultureInfo.InvariantCulture)), StringComparison.Ordinal);
 
@@ -185,7 +185,7 @@ public sealed class PackageTests(BuiltRelease release) : IClassFixture<BuiltRele
             await kv.PutAsync("pair", (1, "a"), new AkkaKvWriteOptions { Timeout = timeout });
             await kv.PutManyAsync(new Dictionary<string, string> { ["name"] = "john" });
             await using var akka = AkkaKvClient.Connect([args[2]], new AkkaKvClientOptions { Timeout = timeout });
-            Console.Write($".NET {Environment.Version.Major}: {await kv.GetAsync<(int, string)>("pair")} {await akka.GetAsync<string>("name")}");
+            Console.Write($".NET {Environment.Version.Major}: {await kv.GetValueAsync<(int, string)>("pair")} {await akka.GetValueAsync<string>("name")}");
             await using (await new AkkaKvLockProvider(kv, "lock/").CreateLock("job").AcquireAsync()) Console.Write(" locked");
             """, cluster.AddressOf(0).ToString(), cluster.Contacts[0]));
     }

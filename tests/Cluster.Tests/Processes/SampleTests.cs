@@ -189,7 +189,7 @@ public sealed class SampleTests(SampleTests.Nodes nodes) : IClassFixture<SampleT
     private async Task<long> OffsetAsync()
     {
         await using var kv = nodes.Connect();
-        return await kv.GetAsync<long>("projection/orders");
+        return await kv.GetValueAsync<long>("projection/orders") ?? 0;
     }
 
     /// <summary>A sample that serves pages, and a browser that keeps its cookies.</summary>
@@ -240,7 +240,7 @@ public sealed class SampleTests(SampleTests.Nodes nodes) : IClassFixture<SampleT
             foreach (var key in (string[])["warm-up", "lock/warm-up"])
             {
                 await kv.PutAsync(key, "value");
-                await kv.GetAsync<string>(key);
+                await kv.GetValueAsync<string>(key);
             }
 
             // Transactions run other code, on a node that depends on their keys. Concurrent ones also run the code for conflicts.
@@ -249,7 +249,7 @@ public sealed class SampleTests(SampleTests.Nodes nodes) : IClassFixture<SampleT
                 var key = $"counter/warm-up/{round}";
                 await Task.WhenAll(Enumerable.Range(1, 3).Select(number => kv.TransactAsync(async tx =>
                 {
-                    tx.Put(key, await tx.GetAsync<int>(key) + 1);
+                    tx.Put(key, (await tx.GetValueAsync<int>(key) ?? 0) + 1);
                     tx.Put($"{key}/{number}", number);
                 })));
             }

@@ -90,7 +90,7 @@ public sealed partial class SecureClusterTests : IDisposable
         _folder.Write("client.py", Blocks("TLS for clients", "python")[0] + "assert context.verify_flags & ssl.VERIFY_X509_STRICT\n");
         Assert.Contains("hello", await RunAsync($"{Python} client.py"), StringComparison.Ordinal);
         await using var kv = Connect("root");
-        Assert.Equal("hello", await kv.GetAsync<string>("greeting"));
+        Assert.Equal("hello", await kv.GetValueAsync<string>("greeting"));
     }
 
     private async Task CheckUserAsync(string export, ChildProcess nodes)

@@ -74,9 +74,9 @@ public sealed class SameDataTests(RedisNodes nodes) : IDisposable
         await Redis.KeyExpireAsync("net:hash", Hour);
         var expiry = await Redis.KeyExpireTimeAsync("net:hash");
 
-        Assert.Equal(Binary, await kv.GetAsync<byte[]>("redis/0/net:binary"));
-        Assert.Equal((5, "5"), (await kv.GetAsync<long>("redis/0/net:counter"), await kv.GetAsync<string>("redis/0/net:counter")));
-        var user = (await kv.GetAsync<User>("redis/0/net:hash"))!;
+        Assert.Equal(Binary, await kv.GetValueAsync<byte[]>("redis/0/net:binary"));
+        Assert.Equal((5, "5"), (await kv.GetValueAsync<long>("redis/0/net:counter") ?? 0, await kv.GetValueAsync<string>("redis/0/net:counter")));
+        var user = (await kv.GetValueAsync<User>("redis/0/net:hash"))!;
         Assert.Equal(("Zoë", 3, true), (user.Name, user.Visits, user.Admin));
         Assert.Equal(Binary, user.Photo);
 

@@ -53,9 +53,7 @@ public sealed partial class PublicSurfaceTests
     [InlineData(typeof(AkkaKvClientOptions), null)]
     [InlineData(typeof(AkkaKvException), null)]
     [InlineData(typeof(Consistency), null)]
-    [InlineData(typeof(AkkaKvClientExtensions), "GetAsync")]
     [InlineData(typeof(AkkaKvClientExtensions), "TryAddAsync")]
-    [InlineData(typeof(AkkaKvTransaction), "GetAsync")]
     [InlineData(typeof(AkkaKvTimeoutException), "Repetition")]
     [InlineData(typeof(AkkaKvTimeoutException), "Transaction")]
     public void Superseded_api_should_be_hidden_without_a_warning(Type type, string? name)
@@ -110,6 +108,8 @@ public sealed partial class PublicSurfaceTests
             // These limits were raised. A program that was compiled with the old values stays within the new ones.
             .Except([" namespace AkkaKv.Protocol class Transact: public const int MaximumBytes = 4194304;"])
             .Except([" namespace AkkaKv.Protocol class Transact: public const int MaximumKeys = 1000;"])
+            // GetAsync<T> returned 0 for a missing number.
+            .Where(member => !member.Contains("<T?> GetAsync<T>(", StringComparison.Ordinal))
             // Removing a constraint breaks no caller.
             .Except([" namespace AkkaKv class AkkaKvUpdateExtensions: where T : AkkaKv.IMergeable<T>"]);
         Assert.True(!gone.Any(), string.Join('\n', gone));

@@ -61,11 +61,11 @@ public sealed class ReleasedBackupTests
         await cluster.JsonAsync("backup", "restore", target, "--id", ids[isIncremental ? 1 : 0], "--key-file", folder.Write("key", new string('1', 64)));
 
         for (var user = 0; user < 100; user++)
-            Assert.Equal(user < 50 || isIncremental ? $"name-{user}" : null, await cluster.Client.GetAsync<string>($"user/{user}"));
-        Assert.Equal(isIncremental ? null : "x", await cluster.Client.GetAsync<string>("deleted"));
+            Assert.Equal(user < 50 || isIncremental ? $"name-{user}" : null, await cluster.Client.GetValueAsync<string>($"user/{user}"));
+        Assert.Equal(isIncremental ? null : "x", await cluster.Client.GetValueAsync<string>("deleted"));
         await cluster.SendAsync<Transacted>(new Transact([], [new Add("strong/from", -1), new Add("strong/to", 1)]));
         var moved = isIncremental ? 43 : 41;
-        Assert.Equal((-moved, moved), (await cluster.Client.GetAsync<int>("strong/from"), await cluster.Client.GetAsync<int>("strong/to")));
+        Assert.Equal((-moved, moved), (await cluster.Client.GetValueAsync<int>("strong/from") ?? 0, await cluster.Client.GetValueAsync<int>("strong/to") ?? 0));
 
         await using var connection = await RedisNodes.ConnectAsync(cluster.RedisPortOf(0));
         var redis = connection.GetDatabase();

@@ -30,7 +30,7 @@ public sealed class ReleasedStrongKeysTests
             {
                 Assert.Equal(upgraded + 1, await kv.AddAsync($"strong/counter-{key}"));
                 await kv.PutAsync($"strong/value-{key}", upgraded);
-                Assert.Equal(upgraded, await kv.GetAsync<int>($"strong/value-{key}"));
+                Assert.Equal(upgraded, await kv.GetValueAsync<int>($"strong/value-{key}") ?? 0);
                 await using var lease = await kv.AcquireAsync($"strong/lock-{key}", Limit);
                 Assert.True(lease.FencingToken > tokens[key], $"Token {lease.FencingToken} followed {tokens[key]}.");
                 tokens[key] = lease.FencingToken;

@@ -47,7 +47,7 @@ public sealed class ClientInjectionTests(SharedCluster shared)
             },
             services => services.AddKeyedAkkaKvClient("orders").AddKeyedAkkaKvClient("away"));
 
-        Assert.Null(await services.GetRequiredKeyedService<IAkkaKvClient>("orders").GetAsync<string>("injected/none"));
+        Assert.Null(await services.GetRequiredKeyedService<IAkkaKvClient>("orders").GetValueAsync<string>("injected/none"));
         var health = await HealthAsync(services);
         // Degraded, not unhealthy: a cluster outage must not restart the application.
         Assert.Equal((HealthStatus.Healthy, HealthStatus.Degraded), (health.Entries["akkakv-orders"].Status, health.Entries["akkakv-away"].Status));

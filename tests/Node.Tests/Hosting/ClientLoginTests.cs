@@ -24,13 +24,13 @@ public sealed class ClientLoginTests
 
         var policy = TestUsers.Policy(AccessMode.Permissive);
         await node.UseAsync(policy);
-        await using (var anonymous = Connect(null, null)) Assert.Equal(1, await anonymous.GetAsync<int>("other/key"));
+        await using (var anonymous = Connect(null, null)) Assert.Equal(1, await anonymous.GetValueAsync<int>("other/key"));
 
         await node.UseAsync(policy with { Mode = AccessMode.Enforced });
         await ann.PutAsync("app/large", Large);
         await ann.PutAsync("app/key", 2);
-        Assert.Equal(2, await ann.GetAsync<int>("app/key"));
-        var forbidden = await Assert.ThrowsAsync<AkkaKvAccessException>(() => ann.GetAsync<int>("other/key"));
+        Assert.Equal(2, await ann.GetValueAsync<int>("app/key"));
+        var forbidden = await Assert.ThrowsAsync<AkkaKvAccessException>(() => ann.GetValueAsync<int>("other/key"));
         Assert.Equal((nameof(Forbidden), "other/key", false), (forbidden.Failure.Error, forbidden.Key, forbidden.IsTransient));
 
         foreach (var (user, password) in new[] { (null, null), ("ann", "wrong password") })

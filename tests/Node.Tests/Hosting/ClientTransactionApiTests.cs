@@ -24,11 +24,11 @@ public sealed class ClientTransactionApiTests
         {
             for (; !stop.IsCancellationRequested; Interlocked.Increment(ref additions)) await kv.AddAsync("s/hot");
         }));
-        for (var i = 0; i < 5; i++) await kv.TransactAsync(async tx => tx.Put("s/hot", await tx.GetAsync<long>("s/hot") + 1));
-        Assert.True(await kv.TransactAsync(tx => tx.GetAsync<long>("s/hot")) >= 5);
+        for (var i = 0; i < 5; i++) await kv.TransactAsync(async tx => tx.Put("s/hot", (await tx.GetValueAsync<long>("s/hot") ?? 0) + 1));
+        Assert.True(await kv.TransactAsync(tx => tx.GetValueAsync<long>("s/hot")) >= 5);
         await stop.CancelAsync();
         await writers;
-        Assert.Equal(additions + 5, await kv.GetAsync<long>("s/hot"));
+        Assert.Equal(additions + 5, await kv.GetValueAsync<long>("s/hot") ?? 0);
     }
 
     [Fact]
@@ -46,11 +46,11 @@ public sealed class ClientTransactionApiTests
         await using var kv = InMemoryAkkaKv.WithStrongPrefixes(["s/"]);
         var timeout = await Assert.ThrowsAsync<AkkaKvTimeoutException>(() => kv.TransactAsync(async tx =>
         {
-            tx.Put("s/a", await tx.GetAsync<long>("s/a") + 1);
+            tx.Put("s/a", (await tx.GetValueAsync<long>("s/a") ?? 0) + 1);
             kv.FailNext(new RequestTimeout(0, 0), takesEffect: true);
         }));
         await kv.TransactAsync(timeout.Transaction!);
-        Assert.Equal(1, await kv.GetAsync<long>("s/a"));
+        Assert.Equal(1, await kv.GetValueAsync<long>("s/a"));
     }
 
     private static async Task CheckBurstAsync(IAkkaKvClient kv)
@@ -58,7 +58,7 @@ public sealed class ClientTransactionApiTests
         await kv.PutAsync("s/stock", 100);
         var sales = await Task.WhenAll(Enumerable.Range(0, 500).Select(order => kv.TransactAsync(async tx =>
         {
-            var stock = await tx.GetAsync<int>("s/stock");
+            var stock = await tx.GetValueAsync<int>("s/stock") ?? 0;
             await Task.Yield();
             if (stock == 0) return false;
             tx.Put("s/stock", stock - 1);
@@ -66,7 +66,7 @@ public sealed class ClientTransactionApiTests
             return true;
         })));
 
-        Assert.Equal((100, 0), (sales.Count(isSold => isSold), await kv.GetAsync<int>("s/stock")));
+        Assert.Equal((100, 0), (sales.Count(isSold => isSold), await kv.GetValueAsync<int>("s/stock") ?? 0));
     }
 
     private static async Task CheckUpdatesAsync(IAkkaKvClient kv)
@@ -91,7 +91,7 @@ public sealed class ClientTransactionApiTests
         Assert.Equal(expiry.Value.ToUnixTimeMilliseconds(), stored[0].ExpiresAtUnixMilliseconds);
         Assert.True(stored[1].ExpiresAtUnixMilliseconds > (expiry.Value + hour).ToUnixTimeMilliseconds());
         Assert.Null(stored[2].ExpiresAtUnixMilliseconds);
-        Assert.Equal(["Ann", "Oslo"], (await kv.GetAsync<Dictionary<string, string>>("s/hash"))!.Values.Order(StringComparer.Ordinal));
+        Assert.Equal(["Ann", "Oslo"], (await kv.GetValueAsync<Dictionary<string, string>>("s/hash"))!.Values.Order(StringComparer.Ordinal));
     }
 
     private static async Task CheckAsync(IAkkaKvClient kv)
@@ -99,17 +99,17 @@ public sealed class ClientTransactionApiTests
         Assert.IsType<Transacted>(await kv.SendAsync(new Transact([], [new Put("s/a", "8")])));
         var sums = await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => kv.TransactAsync(async tx =>
         {
-            tx.Put("s/a", await tx.GetAsync<long>("s/a") - 1);
+            tx.Put("s/a", (await tx.GetValueAsync<long>("s/a") ?? 0) - 1);
             tx.Add("s/b");
-            return await tx.GetAsync<long>("s/a") + await tx.GetAsync<long>("s/b");
+            return (await tx.GetValueAsync<long>("s/a") ?? 0) + (await tx.GetValueAsync<long>("s/b") ?? 0);
         })));
         Assert.All(sums, sum => Assert.Equal(8, sum));
 
         // Only the exception of a run with current reads escapes.
         var thrown = await Assert.ThrowsAsync<InvalidOperationException>(() => kv.TransactAsync(async tx =>
         {
-            var read = await tx.GetAsync<long>("s/a");
-            if (read == 0) await kv.AddAsync("s/a");
+            var read = await tx.GetValueAsync<long>("s/a") ?? 0;
+            if (read == 0) Assert.IsType<Added>(await kv.SendAsync(new Add("s/a", 1)));
             tx.Delete("s/b");
             throw new InvalidOperationException($"read {read}");
         }));
@@ -120,7 +120,7 @@ public sealed class ClientTransactionApiTests
         await lease.DisposeAsync();
         await Assert.ThrowsAsync<AkkaKvPreconditionException>(() => kv.TransactAsync(AddUnderLock));
         Assert.IsType<BadRequest>(await kv.SendAsync(new Transact([], [new Delete("s/b"), new Put("ordinary", "1")])));
-        Assert.Equal(9, await kv.GetAsync<long>("s/b"));
+        Assert.Equal(9, await kv.GetValueAsync<long>("s/b"));
 
         Task AddUnderLock(AkkaKvTransaction tx)
         {

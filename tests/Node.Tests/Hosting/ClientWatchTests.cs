@@ -133,8 +133,8 @@ public sealed class ClientWatchTests(SharedCluster shared)
             var node = cluster[round - 1];
             await node.StopAsync();
             await clients[0].PutAsync("a/0", round);
-            await Task.WhenAll(keys.Select(watch => watch.UntilAsync(entry => entry.Value == round)));
-            await Task.WhenAll(prefixes.Select(watch => watch.UntilAsync(change => change.Value == round)));
+            await Task.WhenAll(keys.Select(watch => watch.UntilAsync(entry => entry.Exists && entry.Value == round)));
+            await Task.WhenAll(prefixes.Select(watch => watch.UntilAsync(change => change.Entry.Exists && change.Value == round)));
             if (round == 3) break;
             await node.StartAsync();
             await cluster.ConnectedAsync();

@@ -29,11 +29,11 @@ public sealed class ClusterClientTests(SharedCluster shared) : IAsyncLifetime
         await Kv.PutAsync("surface/number", 42L);
         await Kv.PutAsync("surface/user", new User("john", ["a", "b"]));
 
-        Assert.Equal("jöhn", await Kv.GetAsync<string>("surface/text"));
-        Assert.Equal([0, 255], await Kv.GetAsync<byte[]>("surface/bytes"));
-        Assert.Equal([0, 255], (await Kv.GetAsync<ReadOnlyMemory<byte>>("surface/bytes")).ToArray());
-        Assert.Equal(42, await Kv.GetAsync<long>("surface/number"));
-        Assert.Equal(["a", "b"], (await Kv.GetAsync<User>("surface/user"))!.Tags);
+        Assert.Equal("jöhn", await Kv.GetValueAsync<string>("surface/text"));
+        Assert.Equal([0, 255], await Kv.GetValueAsync<byte[]>("surface/bytes"));
+        Assert.Equal([0, 255], (await Kv.GetValueAsync<ReadOnlyMemory<byte>>("surface/bytes"))!.Value.ToArray());
+        Assert.Equal(42, await Kv.GetValueAsync<long>("surface/number"));
+        Assert.Equal(["a", "b"], (await Kv.GetValueAsync<User>("surface/user"))!.Tags);
 
         // Other clients see strings as plain text and other types as JSON.
         Assert.Equal("jöhn", (await shared.Http.GetAsync("/kv/surface%2Ftext", ("Accept", "application/octet-stream"))).Text);
@@ -44,16 +44,16 @@ public sealed class ClusterClientTests(SharedCluster shared) : IAsyncLifetime
     [Fact]
     public async Task Missing_key_should_read_as_default_and_accept_only_the_first_add()
     {
-        Assert.Null(await Kv.GetAsync<string>("surface/none"));
-        Assert.Equal(0, await Kv.GetAsync<int>("surface/none"));
+        Assert.Null(await Kv.GetValueAsync<string>("surface/none"));
+        Assert.Null(await Kv.GetValueAsync<int>("surface/none"));
         var none = await Kv.GetEntryAsync<string>("surface/none");
         Assert.Equal((false, null, "", 0), (none.Exists, none.Value, none.ETag, none.Siblings.Count));
 
         Assert.True(await Kv.TryAddAsync("surface/none", "first"));
         Assert.False(await Kv.TryAddAsync("surface/none", "second"));
-        Assert.Equal("first", await Kv.GetAsync<string>("surface/none"));
+        Assert.Equal("first", await Kv.GetValueAsync<string>("surface/none"));
         await Kv.DeleteAsync("surface/none");
-        Assert.Null(await Kv.GetAsync<string>("surface/none"));
+        Assert.Null(await Kv.GetValueAsync<string>("surface/none"));
     }
 
     [Fact]
@@ -67,7 +67,7 @@ public sealed class ClusterClientTests(SharedCluster shared) : IAsyncLifetime
         var second = await Kv.PutAsync("surface/etag", "2", new() { IfMatch = first.ETag });
         var refusal = await Assert.ThrowsAsync<AkkaKvPreconditionException>(() => Kv.DeleteAsync("surface/etag", new() { IfMatch = first.ETag }));
         Assert.Equal((second.ETag, "surface/etag", false), (refusal.ETag, refusal.Key, refusal.IsTransient));
-        Assert.Equal("2", await Kv.GetAsync<string>("surface/etag"));
+        Assert.Equal("2", await Kv.GetValueAsync<string>("surface/etag"));
         Assert.Null((await Kv.GetEntryAsync<string>("surface/etag")).ExpiresAt);
     }
 
@@ -78,7 +78,7 @@ public sealed class ClusterClientTests(SharedCluster shared) : IAsyncLifetime
         await Kv.PutAsync("surface/cart", new Cart(["pear"]), new() { Context = seen });
         await Kv.PutAsync("surface/cart", new Cart(["apple"]), new() { Context = seen });
 
-        Assert.Equal(["apple", "pear"], (await Kv.GetAsync<Cart>("surface/cart"))!.Items);
+        Assert.Equal(["apple", "pear"], (await Kv.GetValueAsync<Cart>("surface/cart"))!.Items);
         var entry = await Kv.GetEntryAsync<Cart>("surface/cart");
         Assert.Equal(["pear", "apple"], entry.Siblings.Select(cart => cart.Items.Single()));
         var error = await Assert.ThrowsAsync<AkkaKvSiblingsException>(() => Kv.GetValueAsync<JsonElement>("surface/cart"));
@@ -140,21 +140,21 @@ public sealed class ClusterClientTests(SharedCluster shared) : IAsyncLifetime
         var values = Enumerable.Range(0, 20).Select(number => KeyValuePair.Create($"load/{number}", new byte[number == 11 ? 1024 * 1024 + 1 : 1]));
         var failure = await Assert.ThrowsAsync<AkkaKvException>(() => Kv.PutManyAsync(values));
         Assert.Equal(("load/11", typeof(ValueTooLarge)), (failure.Key, failure.Failure.GetType()));
-        Assert.NotNull(await Kv.GetAsync<byte[]>("load/10"));
+        Assert.NotNull(await Kv.GetValueAsync<byte[]>("load/10"));
     }
 
     [Fact]
     public async Task Invalid_request_should_report_the_cause()
     {
         await Kv.PutAsync("surface/wrong", "{");
-        var unreadable = await Assert.ThrowsAsync<AkkaKvException>(() => Kv.GetAsync<User>("surface/wrong"));
+        var unreadable = await Assert.ThrowsAsync<AkkaKvException>(() => Kv.GetValueAsync<User>("surface/wrong"));
         Assert.Contains("cannot be read as", unreadable.Message, StringComparison.Ordinal);
         Assert.Contains("\"surface/wrong\"", unreadable.Message, StringComparison.Ordinal);
 
         var large = await Assert.ThrowsAsync<AkkaKvException>(() => Kv.PutAsync("surface/wrong", new byte[1024 * 1024 + 1]));
         Assert.IsType<ValueTooLarge>(large.Failure);
         await Assert.ThrowsAsync<ArgumentNullException>(() => Kv.PutAsync<string?>("surface/wrong", null));
-        await Assert.ThrowsAsync<ArgumentException>(() => Kv.PutAsync("surface/wrong", Kv.GetAsync<string>("surface/wrong")));
+        await Assert.ThrowsAsync<ArgumentException>(() => Kv.PutAsync("surface/wrong", Kv.GetValueAsync<string>("surface/wrong")));
         await Assert.ThrowsAsync<ArgumentException>(() => Kv.TryAddAsync("surface/wrong", "1", new() { IfMatch = "1" }));
         await Assert.ThrowsAsync<ArgumentException>(() => Kv.DeleteAsync("surface/wrong", new() { TimeToLive = TimeSpan.FromHours(1) }));
         Assert.Throws<InvalidOperationException>(() => Kv.Options.Timeout = TimeSpan.FromSeconds(1));
@@ -180,7 +180,7 @@ public sealed class ClusterClientTests(SharedCluster shared) : IAsyncLifetime
         await using var akka = AkkaKvClient.Connect(FormattableString.Invariant($"127.0.0.1:{shared.Cluster[0].Port}"));
         IAkkaKvClient client = akka;
         await client.PutAsync("surface/akka", new User("john", []));
-        Assert.Equal("john", (await akka.GetAsync<User>("surface/akka"))!.Name);
+        Assert.Equal("john", (await akka.GetValueAsync<User>("surface/akka"))!.Name);
         Assert.Equal(FormattableString.Invariant($"127.0.0.1:{shared.Cluster[0].Port}"), client.Options.Endpoints.Single());
     }
 

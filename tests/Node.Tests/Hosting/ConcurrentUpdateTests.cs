@@ -15,6 +15,6 @@ public sealed class ConcurrentUpdateTests(SharedCluster shared)
         var results = await Task.WhenAll(Enumerable.Range(0, count).Select(_ => kv.UpdateAsync<int>(key, value => value + 1, Math.Max)));
 
         Assert.Equal(Enumerable.Range(1, count), results);
-        Assert.Equal(count, await kv.GetAsync<int>(key));
+        Assert.Equal(count, await kv.GetValueAsync<int>(key) ?? 0);
     }
 }

@@ -18,7 +18,7 @@ public sealed class InMemoryAkkaKvTests(SharedCluster shared)
         await using (var other = kv.Partition())
             await Task.WhenAll(kv.PutAsync("cart/7", new Cart(["apple"])), other.PutAsync("cart/7", new Cart(["pear"])));
         kv.FailNext(new NotEnoughReplicas(2, 1));
-        await Assert.ThrowsAsync<AkkaKvUnavailableException>(() => kv.GetAsync<Cart>("cart/7"));
+        await Assert.ThrowsAsync<AkkaKvUnavailableException>(() => kv.GetValueAsync<Cart>("cart/7"));
         Assert.Equal(["apple", "pear", "plum"], (await kv.UpdateAsync<Cart>("cart/7", cart => new(cart!.Items.Add("plum")))).Items);
         Assert.Single((await kv.GetEntryAsync<Cart>("cart/7")).Siblings);
     }
@@ -34,7 +34,7 @@ public sealed class InMemoryAkkaKvTests(SharedCluster shared)
             var timeout = await Assert.ThrowsAsync<AkkaKvTimeoutException>(() => kv.TryAddAsync("name", "john"));
             Assert.Equal(takesEffect, (await kv.GetEntryAsync<string>("name")).Exists);
             Assert.IsType<Written>(await kv.SendAsync(timeout.Repetition!));
-            Assert.Equal("john", await kv.GetAsync<string>("name"));
+            Assert.Equal("john", await kv.GetValueAsync<string>("name"));
         }
     }
 
@@ -47,7 +47,7 @@ public sealed class InMemoryAkkaKvTests(SharedCluster shared)
         var timeout = await Assert.ThrowsAsync<AkkaKvTimeoutException>(() => kv.AddAsync("visits"));
         Assert.Equal(8, await kv.AddAsync("visits", 2));
         Assert.Equal(6, Assert.IsType<Added>(await kv.SendAsync(timeout.Repetition!)).Number);
-        Assert.Equal(8, await kv.GetAsync<long>("visits"));
+        Assert.Equal(8, await kv.GetValueAsync<long>("visits"));
 
         await kv.PutAsync("visits", "many");
         var refused = await Assert.ThrowsAsync<AkkaKvException>(() => kv.AddAsync("visits"));
@@ -62,7 +62,7 @@ public sealed class InMemoryAkkaKvTests(SharedCluster shared)
         await kv.PutAsync("session", "1", new() { TimeToLive = TimeSpan.FromMinutes(20) });
         time.Advance(TimeSpan.FromMinutes(19));
         await kv.UpdateAsync<int>("session", visits => visits + 1, Math.Max);
-        Assert.Equal(2, await kv.GetAsync<int>("session"));
+        Assert.Equal(2, await kv.GetValueAsync<int>("session"));
         time.Advance(TimeSpan.FromMinutes(1));
         Assert.False((await kv.GetEntryAsync<int>("session")).Exists);
         Assert.True(await kv.TryAddAsync("session", "1"));
@@ -90,7 +90,7 @@ public sealed class InMemoryAkkaKvTests(SharedCluster shared)
     {
         await using var kv = new InMemoryAkkaKv(new AkkaKvOptions { Serializer = AkkaKvSerializer.Json(GeneratedJson.Default.Options) });
         await kv.PutAsync("user", new KnownUser("john"));
-        Assert.Equal("john", (await kv.GetAsync<KnownUser>("user"))!.Name);
+        Assert.Equal("john", (await kv.GetValueAsync<KnownUser>("user"))!.Name);
         var missing = await Assert.ThrowsAsync<NotSupportedException>(() => kv.PutAsync("cart", new Cart([])));
         Assert.Contains("[JsonSerializable(typeof(Cart))]", missing.Message, StringComparison.Ordinal);
     }

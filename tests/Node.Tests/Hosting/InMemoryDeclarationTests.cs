@@ -67,7 +67,7 @@ public sealed class InMemoryDeclarationTests
         await kv.PutAsync("all/a", 1);
         await kv.PutAsync("all/a", 2);
 
-        Assert.Equal(2, await kv.GetAsync<int>("last/a"));
+        Assert.Equal(2, await kv.GetValueAsync<int>("last/a"));
         Assert.Equal(2, Assert.IsType<Found>(await kv.SendAsync(new Get("all/a"))).Versions.Length);
     }
 

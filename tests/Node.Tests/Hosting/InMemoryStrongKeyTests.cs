@@ -18,13 +18,13 @@ public sealed class InMemoryStrongKeyTests
         {
             await Assert.ThrowsAsync<AkkaKvUnavailableException>(() => other.TryAcquireAsync("s/other", Hour));
             await Assert.ThrowsAsync<AkkaKvUnavailableException>(() => other.AddAsync("s/count"));
-            await Assert.ThrowsAsync<AkkaKvUnavailableException>(() => other.GetAsync<string>("s/lock"));
+            await Assert.ThrowsAsync<AkkaKvUnavailableException>(() => other.GetValueAsync<string>("s/lock"));
             await other.PutAsync("ordinary", "kept");
             Assert.Equal(1, await kv.AddAsync("s/count"));
         }
 
         Assert.Null(await kv.TryAcquireAsync("s/lock", Hour));
-        Assert.Equal("kept", await kv.GetAsync<string>("ordinary"));
+        Assert.Equal("kept", await kv.GetValueAsync<string>("ordinary"));
     }
 
     [Fact]

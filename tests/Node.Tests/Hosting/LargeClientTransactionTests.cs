@@ -23,7 +23,7 @@ public sealed class LargeClientTransactionTests
         var error = await Assert.ThrowsAsync<AkkaKvException>(() => IncrementAsync(kv, Transact.MaximumKeys + 1));
 
         Assert.Equal(new TooManyEntries(Transact.MaximumKeys + 1, Transact.MaximumKeys), error.Failure);
-        Assert.Equal(1, await kv.GetAsync<int>("s/counter/0"));
+        Assert.Equal(1, await kv.GetValueAsync<int>("s/counter/0"));
     }
 
     private static async Task CheckClusterAsync(int keys, int valueBytes)
@@ -40,7 +40,7 @@ public sealed class LargeClientTransactionTests
         var first = await direct.TransactAsync(request);
         var retried = await proxied.TransactAsync(request with { WriteId = id.AsRetry() });
         Assert.Equal(ProtocolCodec.Encode(first), ProtocolCodec.Encode(retried));
-        Assert.Equal(2, await direct.GetAsync<int>("s/counter/0"));
+        Assert.Equal(2, await direct.GetValueAsync<int>("s/counter/0"));
 
         using var http = new HttpClient { Timeout = Transact.RetryWindow };
         var body = new { then = names.Select(key => new { op = "put", key, value = value.ToUpperInvariant() }) };
@@ -48,7 +48,7 @@ public sealed class LargeClientTransactionTests
         var text = await response.Content.ReadAsStringAsync();
         Assert.True(response.IsSuccessStatusCode, text);
         Assert.Equal(names, JsonElement.Parse(text).GetProperty("results").EnumerateArray().Select(result => result.GetProperty("key").GetString()));
-        Assert.Equal(value.ToUpperInvariant(), await direct.GetAsync<string>(names[^1]));
+        Assert.Equal(value.ToUpperInvariant(), await direct.GetValueAsync<string>(names[^1]));
     }
 
     private static IAkkaKvClient Connect(TestCluster cluster, bool usesHttp) => AkkaKvCluster.Connect(

@@ -139,6 +139,40 @@ public sealed class MergeableClientTests(StrongKeyCluster cluster) : IClassFixtu
         Assert.Equal(first, Assert.IsType<Found>(await kv.SendAsync(new Get(key))).Versions[0].ExpiresAtUnixMilliseconds);
     }
 
+    [Fact]
+    public async Task Ttl_over_http_should_extend_a_counter_only_on_request()
+    {
+        await using var kv = Connect("direct");
+        var key = $"http-window/{Guid.NewGuid():N}";
+        var first = await IncrementAsync("ttl=3600");
+
+        Assert.Equal(first, await IncrementAsync("ttl=7200"));
+        Assert.True(await IncrementAsync("ttl=7200&extend=true") > first);
+
+        async Task<DateTimeOffset?> IncrementAsync(string query)
+        {
+            await cluster.Nodes[0].Http.PostAsync($"/kv:update?key={key}&{query}", """{"counter":{"add":1}}""");
+            return (await kv.GetEntryAsync<long>(key)).ExpiresAt;
+        }
+    }
+
+    [Theory]
+    [InlineData("direct")]
+    [InlineData("memory")]
+    public async Task Level_above_the_replication_factor_should_be_rejected(string client)
+    {
+        await using var kv = Connect(client);
+        var seven = Consistency.Of(7);
+        IClientRequest[] requests =
+        [
+            new Put("level", "1") { W = seven }, new Delete("level") { W = seven }, new UpdateCounter("level", 1) { W = seven },
+            new Get("level") { R = seven },
+        ];
+
+        foreach (var request in requests)
+            Assert.Contains("is 7, but the replication factor", Assert.IsType<BadRequest>(await kv.SendAsync(request)).Message, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("direct")]
     [InlineData("memory")]
@@ -178,7 +212,7 @@ public sealed class MergeableClientTests(StrongKeyCluster cluster) : IClassFixtu
 
         await kv.UpdateMapAsync<int>(key, put: [], remove: entry.Value!.Keys, new AkkaKvWriteOptions { Context = entry.Context });
 
-        Assert.Equal("""{"pear":5}""", await kv.GetAsync<string>(key));
+        Assert.Equal("""{"pear":5}""", await kv.GetValueAsync<string>(key));
     }
 
     [Theory]

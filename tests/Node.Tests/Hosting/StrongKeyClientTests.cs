@@ -41,13 +41,13 @@ public sealed class StrongKeyClientTests(StrongKeyCluster cluster) : IClassFixtu
         using var stop = new CancellationTokenSource();
         var runners = Task.WhenAll(new[] { first, second }.Select(host => new AkkaKvProjection(
             host.Services.GetRequiredService<ActorSystem>(), kv, "strong/offset", async (tx, envelope) =>
-                tx.Put($"strong/{envelope.PersistenceId}", await tx.GetAsync<string>($"strong/{envelope.PersistenceId}") + envelope.SequenceNr))
+                tx.Put($"strong/{envelope.PersistenceId}", await tx.GetValueAsync<string>($"strong/{envelope.PersistenceId}") + envelope.SequenceNr))
             .RunAsync(stop.Token)));
 
         await Task.WhenAll(WriteAsync(first, "a"), WriteAsync(second, "c"));
 
         foreach (var (id, expected) in new[] { ("a", "12345678"), ("b", "1234"), ("c", "1234") })
-            await Eventually.HoldsAsync(async () => await kv.GetAsync<string>($"strong/{id}") == expected, $"the events of {id} are applied once");
+            await Eventually.HoldsAsync(async () => await kv.GetValueAsync<string>($"strong/{id}") == expected, $"the events of {id} are applied once");
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => runners);
         await Task.WhenAll(earlier.StopAsync(), first.StopAsync(), second.StopAsync());

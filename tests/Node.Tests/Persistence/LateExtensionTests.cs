@@ -119,7 +119,7 @@ public sealed class LateExtensionTests
         .WaitAsync(Eventually.Limit);
 
     private static async Task<string> StoredTextAsync(IAkkaKvClient kv) =>
-        Encoding.Latin1.GetString((await kv.GetAsync<byte[]>("akka-persistence/journal/cart/2"))!);
+        Encoding.Latin1.GetString((await kv.GetValueAsync<byte[]>("akka-persistence/journal/cart/2"))!);
 
     public sealed record ItemAdded(string Item);
 

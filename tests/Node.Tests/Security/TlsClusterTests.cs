@@ -81,12 +81,12 @@ public sealed class TlsClusterTests : IAsyncLifetime
                 RemoteCertificateValidationCallback = handler.SslOptions.RemoteCertificateValidationCallback,
             },
         });
-        Assert.Equal("john", await light.GetAsync<string>("name"));
+        Assert.Equal("john", await light.GetValueAsync<string>("name"));
 
         // HTTPS is enough for a client that has no certificate for the lanes.
         await using var anonymous = AkkaKvCluster.Connect(
             new AkkaKvOptions { Endpoints = light.Options.Endpoints, Timeout = Eventually.Limit, Tls = handler.SslOptions });
-        Assert.Equal("john", await anonymous.GetAsync<string>("name"));
+        Assert.Equal("john", await anonymous.GetValueAsync<string>("name"));
 
         // HTTP/2 sends the page's host name as :authority.
         using var rebound = new HttpRequestMessage(HttpMethod.Get, new Uri(_cluster[1].Running.HttpAddress, "/kv/name"))

@@ -147,8 +147,8 @@ public sealed class ClientActorTests : TestKit
             Assert.IsNotAssignableFrom<RequestFailure>(await ExpectMsgAsync<ClientReply>());
         }
 
-        foreach (var key in (string[])["n/a", "n/b", "n/c"]) Assert.Equal(1, await _store.GetAsync<long>(key));
-        Assert.Equal("fig", Assert.Single((await _store.GetAsync<Basket>("d"))!.Items));
+        foreach (var key in (string[])["n/a", "n/b", "n/c"]) Assert.Equal(1, await _store.GetValueAsync<long>(key));
+        Assert.Equal("fig", Assert.Single((await _store.GetValueAsync<Basket>("d"))!.Items));
     }
 
     [Fact]

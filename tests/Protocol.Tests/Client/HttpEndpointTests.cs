@@ -29,7 +29,7 @@ public sealed class HttpEndpointTests
     {
         var client = AkkaKvCluster.Connect($"127.0.0.1:{AkkaKv.Testing.LoopbackPorts.Reserve()}");
         await client.DisposeAsync();
-        var error = await Assert.ThrowsAsync<AkkaKvException>(() => client.GetAsync<string>("key"));
+        var error = await Assert.ThrowsAsync<AkkaKvException>(() => client.GetValueAsync<string>("key"));
         Assert.Contains("has been disposed", error.Message, StringComparison.Ordinal);
         Assert.False(error.IsTransient);
     }

@@ -30,7 +30,8 @@ public sealed class InMemoryFeedTests
             {
                 foreach (var change in batch.Changes.TakeWhile(_ => left > 0))
                 {
-                    _copy[change.Kind == AkkaKvChangeKind.Put ? change.Key : change.Kind.ToString()] = change.Value;
+                    if (change.Kind == AkkaKvChangeKind.Put) _copy[change.Key] = change.Value;
+                    else _copy[change.Kind.ToString()] = 0;
                     left = change.Kind == AkkaKvChangeKind.CaughtUp ? 0 : left - 1;
                 }
 

@@ -145,12 +145,12 @@ public sealed partial class JsonCompatibilityTests
         await kv.SendAsync(new Put("old segment", "[1,2,3]") { ContentType = "application/json" });
         await kv.PutAsync("text", "[1,2,3]"u8.ToArray().AsMemory());
 
-        Assert.Equal(bytes, await kv.GetAsync<byte[]>("memory"));
-        Assert.Equal(bytes, await kv.GetAsync<byte[]>("segment"));
-        foreach (var key in (string[])["memory", "old memory"]) Assert.Equal(bytes, (await kv.GetAsync<Memory<byte>>(key)).ToArray());
+        Assert.Equal(bytes, await kv.GetValueAsync<byte[]>("memory"));
+        Assert.Equal(bytes, await kv.GetValueAsync<byte[]>("segment"));
+        foreach (var key in (string[])["memory", "old memory"]) Assert.Equal(bytes, (await kv.GetValueAsync<Memory<byte>>(key))!.Value.ToArray());
         foreach (var key in (string[])["segment", "old segment"])
-            Assert.Equal(bytes, (await kv.GetAsync<ArraySegment<byte>?>(key))!.Value.ToArray());
-        Assert.Equal(7, (await kv.GetAsync<ArraySegment<byte>>("text")).Count);
+            Assert.Equal(bytes, (await kv.GetEntryAsync<ArraySegment<byte>?>(key)).Value!.Value.ToArray());
+        Assert.Equal(7, (await kv.GetValueAsync<ArraySegment<byte>>("text"))!.Value.Count);
     }
 
     private static string Write<T>(T value, AkkaKvSerializer? serializer = null) =>

@@ -54,7 +54,7 @@ public sealed partial class LosslessJsonTests
         await AssertRejectedAsync(new Opaque(7));
         await Assert.ThrowsAsync<ArgumentException>(() => kv.PutAsync("k", new Box<string>("\uD800")));
         await Assert.ThrowsAsync<ArgumentException>(() => kv.PutAsync("k", new Dictionary<string, int> { ["\uD800"] = 1 }));
-        Assert.Null(await kv.GetAsync<string>("k"));
+        Assert.Null(await kv.GetValueAsync<string>("k"));
 
         async Task AssertRejectedAsync<T>(T value)
         {

@@ -61,6 +61,28 @@ public sealed class MergeableExtensionsTests
         Assert.Equal(7, await kv.GetCounterAsync(key));
     }
 
+    [Theory]
+    [InlineData("ordinary", false, 1)]
+    [InlineData("strong", false, 1)]
+    [InlineData("ordinary", true, 3)]
+    [InlineData("strong", true, 3)]
+    public async Task Counter_with_a_ttl_should_have_a_fixed_window_unless_it_is_extended(string key, bool extends, long expected)
+    {
+        var time = new FakeTimeProvider();
+        await using var kv = InMemoryAkkaKv.WithStrongPrefixes(["strong"], new AkkaKvOptions { TimeProvider = time });
+        var window = TimeSpan.FromSeconds(10);
+
+        for (var call = 0; call < 3; call++)
+        {
+            time.Advance(TimeSpan.FromSeconds(6));
+            await kv.IncrementAsync(key, 1, new AkkaKvWriteOptions { TimeToLive = window, ExtendsExpiry = extends });
+            await kv.SendAsync(new UpdateCounter($"{key}/message", 1) { TimeToLive = window });
+        }
+
+        Assert.Equal(expected, await kv.GetCounterAsync(key));
+        Assert.Equal(1, await kv.GetCounterAsync($"{key}/message"));
+    }
+
     [Fact]
     public async Task Options_should_reach_the_request()
     {
@@ -90,9 +112,9 @@ public sealed class MergeableExtensionsTests
         await kv.IncrementAsync("counter", 3);
         await kv.SetFieldAsync("map", "apple", new Line(2, "ripe"));
 
-        Assert.Equal(3, await kv.GetAsync<long>("counter"));
+        Assert.Equal(3, await kv.GetValueAsync<long>("counter"));
         Assert.Equal(new Line(2, "ripe"), (await kv.GetMapAsync<Line>("map"))["apple"]);
-        Assert.Equal(new Line(2, "ripe"), (await kv.GetAsync<Dictionary<string, Line>>("map"))!["apple"]);
+        Assert.Equal(new Line(2, "ripe"), (await kv.GetValueAsync<Dictionary<string, Line>>("map"))!["apple"]);
     }
 
     [Fact]
@@ -120,7 +142,7 @@ public sealed class MergeableExtensionsTests
         var error = await Assert.ThrowsAsync<AkkaKvException>(() => kv.GetCounterAsync("counter"));
 
         Assert.Equal(UnfitValueReason.Overflow, Assert.IsType<UnfitValue>(error.Failure).Reason);
-        Assert.Equal(long.MaxValue + 1m, await kv.GetAsync<decimal>("counter"));
+        Assert.Equal(long.MaxValue + 1m, await kv.GetValueAsync<decimal>("counter") ?? 0);
     }
 
     [Fact]

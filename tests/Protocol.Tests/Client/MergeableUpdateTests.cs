@@ -33,7 +33,7 @@ public sealed class MergeableUpdateTests
         Assert.Equal(1, await IncrementAsync(kv));
         await Assert.ThrowsAsync<AkkaKvUnavailableException>(() => kv.UpdateAsync<int>(Key, n => n + 1));
         await Assert.ThrowsAsync<AkkaKvUnavailableException>(() => IncrementAsync(kv, new() { IsStrict = true }));
-        Assert.Equal(1, await kv.Store.GetAsync<int>(Key));
+        Assert.Equal(1, await kv.Store.GetValueAsync<int>(Key));
     }
 
     [Fact]

@@ -14,7 +14,6 @@ public sealed class SiblingReadTests
         Func<Task>[] reads =
         [
             () => kv.GetValueAsync<int>("n"),
-            () => kv.GetAsync<int>("n"),
             () => kv.GetManyAsync<int>(["missing", "n"]),
             () => kv.UpdateAsync<int>("n", value => value + 1),
             () => Task.FromResult(entry.Value),

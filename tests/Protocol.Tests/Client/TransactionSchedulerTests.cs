@@ -48,7 +48,7 @@ public sealed class TransactionSchedulerTests
         for (var account = 0; account < Accounts; account++)
         {
             var balance = transfers.Count(transfer => transfer.To == account) - transfers.Count(transfer => transfer.From == account);
-            Assert.Equal(balance, await kv.GetAsync<int>($"account/{account}"));
+            Assert.Equal(balance, await kv.GetValueAsync<int>($"account/{account}") ?? 0);
         }
     }
 
@@ -74,7 +74,7 @@ public sealed class TransactionSchedulerTests
         await Assert.ThrowsAsync<FormatException>(() => throwing);
         await Assert.ThrowsAsync<AkkaKvPreconditionException>(() => unlocked);
         Assert.IsType<ValueTooLarge>((await Assert.ThrowsAsync<AkkaKvException>(() => oversized)).Failure);
-        Assert.Equal(3, await kv.GetAsync<int>("n"));
+        Assert.Equal(3, await kv.GetValueAsync<int>("n"));
     }
 
     [Fact]
@@ -108,7 +108,7 @@ public sealed class TransactionSchedulerTests
 
         foreach (var call in batched) await kv.TransactAsync((await Assert.ThrowsAsync<AkkaKvTimeoutException>(() => call)).Transaction!);
 
-        Assert.Equal(4, await kv.GetAsync<int>("n"));
+        Assert.Equal(4, await kv.GetValueAsync<int>("n"));
     }
 
     [Fact]
@@ -167,7 +167,7 @@ public sealed class TransactionSchedulerTests
             "the later call has committed");
 
         await Task.WhenAll(waiting, later);
-        Assert.Equal(3, await kv.GetAsync<int>("n"));
+        Assert.Equal(3, await kv.GetValueAsync<int>("n"));
     }
 
     private static Task<int> IncrementAsync(GatedClient kv, string key = "n", Action<AkkaKvTransaction>? also = null) =>

@@ -38,7 +38,7 @@ public sealed class UpdateQueueTests
         Assert.Equal((1, 2, 3), (await first, await second, await third));
         await Assert.ThrowsAsync<FormatException>(() => throwing);
         Assert.IsType<ValueTooLarge>((await Assert.ThrowsAsync<AkkaKvException>(() => oversized)).Failure);
-        Assert.Equal(3, await kv.GetAsync<int>(Key));
+        Assert.Equal(3, await kv.GetValueAsync<int>(Key));
     }
 
     [Fact]
@@ -77,7 +77,7 @@ public sealed class UpdateQueueTests
 
         var error = await Assert.ThrowsAsync<AkkaKvPreconditionException>(() => update);
         Assert.Contains("timed out after 5000 ms", error.Message, StringComparison.Ordinal);
-        Assert.Equal(10, await kv.GetAsync<int>(Key));
+        Assert.Equal(10, await kv.GetValueAsync<int>(Key));
     }
 
     [Fact]
@@ -92,7 +92,7 @@ public sealed class UpdateQueueTests
 
         Assert.Equal((1, 11, 12), (await first, await second, await third));
         _time.Advance(TimeSpan.FromMinutes(2));
-        Assert.Null(await kv.GetAsync<int?>(Key));
+        Assert.Null(await kv.GetValueAsync<int>(Key));
     }
 
     [Fact]
@@ -112,7 +112,7 @@ public sealed class UpdateQueueTests
         Assert.Equal(2, kv.Writes);
         // The new value does not inherit the expiry of the deleted one.
         _time.Advance(TimeSpan.FromMinutes(2));
-        Assert.Equal(1, await kv.GetAsync<int>(Key));
+        Assert.Equal(1, await kv.GetValueAsync<int>(Key));
     }
 
     [Fact]
@@ -139,7 +139,7 @@ public sealed class UpdateQueueTests
         await kv.Store.PutAsync(Key, 10);
         kv.Gate.SetResult();
 
-        Assert.Equal((AkkaKvUpdateAction.Abort, 10), ((await pending).Action, await kv.GetAsync<int>(Key)));
+        Assert.Equal((AkkaKvUpdateAction.Abort, 10), ((await pending).Action, await kv.GetValueAsync<int>(Key) ?? 0));
     }
 
     [Fact]

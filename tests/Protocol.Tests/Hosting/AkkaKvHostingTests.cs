@@ -98,7 +98,7 @@ public sealed class AkkaKvHostingTests : IDisposable
         await SystemOf(host).ActorOf(Props.Create(() => new Order("order-7"))).Ask<int>("apple", Limit);
 
         Assert.Equal([new ItemAdded("apple")], await EventsAsync(host, "order"));
-        Assert.Contains("item-added", Encoding.Latin1.GetString((await _kv.GetAsync<byte[]>("shop/journal/order-7/1"))!), StringComparison.Ordinal);
+        Assert.Contains("item-added", Encoding.Latin1.GetString((await _kv.GetValueAsync<byte[]>("shop/journal/order-7/1"))!), StringComparison.Ordinal);
         await host.StopAsync();
     }
 

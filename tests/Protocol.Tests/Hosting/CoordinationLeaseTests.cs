@@ -40,7 +40,7 @@ public sealed class CoordinationLeaseTests : IAsyncLifetime, IDisposable
         var other = LeaseOf("job", owner: "other");
         Assert.All(await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => Task.Run(() => _lease.Acquire(_lost.SetResult)))), Assert.True);
         var token = _lease.FencingToken;
-        Assert.Equal("owner", await _store.GetAsync<string>(Key));
+        Assert.Equal("owner", await _store.GetValueAsync<string>(Key));
         Assert.False(await other.Acquire());
         Assert.True(await other.Release());
         Assert.True(_lease.CheckLease());
@@ -104,7 +104,7 @@ public sealed class CoordinationLeaseTests : IAsyncLifetime, IDisposable
 
         await Assert.ThrowsAsync<LeaseTimeoutException>(() => acquiring);
         Assert.False(_lease.CheckLease());
-        Assert.Null(await _store.GetAsync<string>(Key));
+        Assert.Null(await _store.GetValueAsync<string>(Key));
     }
 
     [Fact]
@@ -140,7 +140,7 @@ public sealed class CoordinationLeaseTests : IAsyncLifetime, IDisposable
 
         Assert.All(await Task.WhenAll(calls), Assert.True);
         Assert.False(_lease.CheckLease());
-        Assert.Null(await _store.GetAsync<string>(Key));
+        Assert.Null(await _store.GetValueAsync<string>(Key));
     }
 
     [Fact]

@@ -41,7 +41,7 @@ public sealed class ProjectionTests : IAsyncLifetime, IDisposable
 
         await Assert.ThrowsAsync<FormatException>(() => failing.CatchUpAsync());
         Assert.Equal("ab", await ResultAsync());
-        Assert.Equal("""{"offset":2,"tag":null}""", await _store.GetAsync<string>(OffsetKey));
+        Assert.Equal("""{"offset":2,"tag":null}""", await _store.GetValueAsync<string>(OffsetKey));
 
         await Projection().CatchUpAsync();
         Assert.Equal("abcde", await ResultAsync());
@@ -165,12 +165,12 @@ public sealed class ProjectionTests : IAsyncLifetime, IDisposable
     }
 
     private static async Task AppendAsync(AkkaKvTransaction tx, EventEnvelope envelope) =>
-        tx.Put(ResultKey, await tx.GetAsync<string>(ResultKey) + envelope.Event);
+        tx.Put(ResultKey, await tx.GetValueAsync<string>(ResultKey) + envelope.Event);
 
     private AkkaKvProjection Projection(Func<AkkaKvTransaction, EventEnvelope, Task>? handler = null) =>
         new(_system, _client, OffsetKey, handler ?? AppendAsync);
 
-    private Task<string?> ResultAsync() => _store.GetAsync<string>(ResultKey);
+    private Task<string?> ResultAsync() => _store.GetValueAsync<string>(ResultKey);
 
     private void InterceptFirstCommit(Func<Transact, Task<ClientReply>> handle) => _client.Intercept = request =>
     {

@@ -138,7 +138,7 @@ public sealed class MergeableExpiryTests
         Assert.Equal("""["pear"]""", _busy.Json);
     }
 
-    private static UpdateCounter Add(long amount) => new(Key, amount) { TimeToLive = TimeToLive };
+    private static UpdateCounter Add(long amount) => new(Key, amount) { TimeToLive = TimeToLive, KeepsExpiry = false };
 
     private static UpdateSet Members(string[]? add = null, string[]? remove = null) =>
         new(Key) { Add = [.. add ?? []], Remove = [.. remove ?? []], TimeToLive = TimeToLive };

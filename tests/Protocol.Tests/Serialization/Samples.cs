@@ -122,7 +122,12 @@ internal static class Samples
         ["add-with-expiry-v1"] = new Add("visits", 1) { WriteId = Write, TimeToLive = TimeSpan.FromSeconds(60) },
         ["acquire-waiting-v1"] = new Acquire("lock", Cluster, TimeSpan.FromSeconds(30)) { IsWaiting = true },
         ["failure-lease-queued-v1"] = new LeaseHeld("web/7", TimeSpan.FromSeconds(5)) { WaitersAhead = 2, IsAgeUnknown = true },
-        ["update-counter-v1"] = new UpdateCounter("visits", -5) { WriteId = Write, TimeToLive = TimeSpan.FromSeconds(60) },
+        ["update-counter-v1"] = new UpdateCounter("visits", -5)
+        {
+            WriteId = Write,
+            TimeToLive = TimeSpan.FromSeconds(60),
+            KeepsExpiry = false,
+        },
         ["update-set-v1"] = new UpdateSet("tags") { Add = ["a"], Remove = ["b"], WriteId = Write, Context = Bytes("context") },
         ["update-map-v1"] = new UpdateMap("cart") { Put = [new MapField("apple", "3")], Remove = ["pear"], WriteId = Write },
         ["updated-v1"] = new Updated(Bytes("-12"), Bytes("context"), "0000000000000007", "7"),

@@ -60,7 +60,8 @@ internal sealed class MergeableClient
     {
         var removed = !key.IsCounter && Chance.Of(RemovalChance) ? key.NameToRemove(Chance) : null;
         var added = !key.IsCounter && (removed is null || Chance.Of(0.2)) ? key.NewName(Chance) : null;
-        Write(key, NewChange(key, key.NewUpdate(added, removed) with { TimeToLive = key.TimeToLive }, added, removed), done);
+        var update = key.NewUpdate(added, removed) with { TimeToLive = key.TimeToLive, KeepsExpiry = false };
+        Write(key, NewChange(key, update, added, removed), done);
     }
 
     private void Read(MergeableKey key, Action done)

@@ -18,10 +18,13 @@ public abstract record MergeableUpdate : WriteRequest
     {
     }
 
-    /// <summary>The key's new time to live, from 1 ms to 36,500 days; null to keep its expiry.</summary>
+    /// <summary>The key's time to live, from 1 ms to 36,500 days; null to keep its expiry. See <see cref="KeepsExpiry"/>.</summary>
     public TimeSpan? TimeToLive { get; init; }
 
-    /// <summary>True if <see cref="TimeToLive"/> applies only if this update creates the key, as for <see cref="Add"/>.</summary>
+    /// <summary>
+    /// True if <see cref="TimeToLive"/> applies only if this update creates the key, and false if it starts again with each update. The
+    /// default is true for a counter, as for <see cref="Add"/>, and false for a set or map.
+    /// </summary>
     public bool KeepsExpiry { get; init; }
 
     /// <summary>Other updates of the key, which its coordinator applies after this one in the same write. Not serialized.</summary>
@@ -48,6 +51,7 @@ public sealed record UpdateCounter : MergeableUpdate
     {
         Key = key;
         Add = add;
+        KeepsExpiry = true;
     }
 
     /// <summary>Creates a request for a key encoded as UTF-8.</summary>

@@ -63,6 +63,26 @@ internal static class RequestLimits
         _ => null,
     };
 
+    /// <summary>Returns the failure for a request whose consistency level no key can meet, or null.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="replicas">The replication factor in the coordinator's data center.</param>
+    /// <param name="dataCenter">The name of that data center; empty if the cluster has only one.</param>
+    public static RequestFailure? ValidateLevel(IProtocolMessage request, int replicas, string dataCenter) => request switch
+    {
+        WriteRequest write => ValidateLevel("w", write.W, replicas, dataCenter),
+        Get get => ValidateLevel("r", get.R, replicas, dataCenter),
+        IOrderedListing list => ValidateLevel("r", list.R, replicas, dataCenter),
+        _ => null,
+    };
+
+    private static BadRequest? ValidateLevel(string name, Consistency level, int replicas, string dataCenter)
+    {
+        if (!level.IsKnown) return new BadRequest($"{name} is {level}, which this release does not support. Use {Consistency.Choices}.");
+        if (level.Code <= replicas) return null;
+        var where = dataCenter.Length == 0 ? "" : $" in data center {dataCenter}";
+        return new BadRequest($"{name} is {level}, but the replication factor{where} is {replicas}. Use a lower value.");
+    }
+
     private static TimeSpan? TimeToLiveOf(WriteRequest write) => write switch
     {
         Put put => put.TimeToLive,

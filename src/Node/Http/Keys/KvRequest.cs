@@ -30,7 +30,7 @@ internal sealed class KvRequest
     private static readonly string[] DeleteParameters = ["key", "w", "strict", "timeout", "version", "replicas"];
     private static readonly string[] GetParameters = ["key", "r", "timeout", "strict", "replicas", "json"];
     private static readonly string[] AddParameters = ["key", "by", "ttl", "timeout", "version"];
-    private static readonly string[] UpdateParameters = ["key", "w", "strict", "timeout", "replicas", "ttl"];
+    private static readonly string[] UpdateParameters = ["key", "w", "strict", "timeout", "replicas", "ttl", "extend"];
     private static readonly string[] AcquireParameters = ["key", "ttl", "holder", "token", "name", "wait", "timeout"];
     private static readonly string[] ReleaseParameters = ["key", "holder", "timeout"];
     private static readonly string[] WatchParameters = ["key", "prefix", "existing", "values", "json", "resume"];
@@ -213,6 +213,7 @@ internal sealed class KvRequest
         // A client with an empty context has seen nothing, whereas a message without a context removes whatever it finds.
         return update switch
         {
+            UpdateCounter counter => counter with { KeepsExpiry = !Flag("extend") && counter.TimeToLive is not null },
             UpdateSet set when HasEmptyContext => set with { Remove = [] },
             UpdateMap map when HasEmptyContext => map with { Remove = [] },
             _ => update,

@@ -11,7 +11,9 @@ internal static class UpdateEndpoint
     public static HttpRoute Route => new($"POST {Path}", RouteRule.Keys, HandleAsync, () => new(
         "update", "Change a counter, set or map",
         [
-            Key.AsRequired(), W, Strict, Replicas, Ttl, Deadline, IdempotencyKeyHeader, WriteIdHeader,
+            Key.AsRequired(), W, Strict, Replicas, Ttl,
+            new ApiParameter("extend", "Apply ttl to an existing counter too, as to a set or map.", ApiType.Boolean),
+            Deadline, IdempotencyKeyHeader, WriteIdHeader,
             ApiParameter.Header(KvRequest.ContextHeader,
                 "The context of a read. Removals apply only to what that read returned. An empty context removes nothing. Without the "
                 + "header, they apply to what was acknowledged before the request began."),
@@ -28,6 +30,7 @@ internal static class UpdateEndpoint
         Unavailable)
     {
         Details = "The cluster merges concurrent updates. An update creates a missing key. Without ttl, the key keeps its expiry. "
+            + "So does an existing counter, unless extend is set or an upgrade to 0.6.0 is not finalized. "
             + "Unless the key is strong, the returned value may lack updates that other nodes have coordinated. The body is UTF-8 JSON, "
             + "whatever its Content-Type; unknown and duplicate properties are rejected, and so are conditions. Until an upgrade is "
             + "finalized, the response is 400. The key's content type is application/vnd.akkakv.TYPE+json, where TYPE is counter, set "
@@ -39,6 +42,9 @@ internal static class UpdateEndpoint
     {
         var request = new KvRequest(http.Request, Path);
         var update = await request.ReadUpdateAsync(node.Context.Settings.ValueBytesLimit).ConfigureAwait(false);
+        // During an upgrade, callers of the previous release must get its behavior instead of an error.
+        if (update.KeepsExpiry && node.Context.Ring is { } ring && !GatedFeature.InitialExpiry.IsEnabledIn(ring.Document))
+            update = update with { KeepsExpiry = false };
         var reply = await HttpDoor.AskAsync(http, update, update.Timeout).ConfigureAwait(false);
         if (reply.IsRemote) http.Response.Headers[Remote.Name] = "true";
         if (reply is not Updated updated)

@@ -19,13 +19,8 @@ internal static class RequestCheck
     };
 
     /// <summary>Rejects a request that needs more replicas than a key has in the local data center.</summary>
-    public static RequestFailure? ValidateQuorum(IProtocolMessage request, Ring ring, string localDataCenter) => request switch
-    {
-        WriteRequest write => ValidateQuorum("w", write.W, ring, localDataCenter),
-        Get get => ValidateQuorum("r", get.R, ring, localDataCenter),
-        IOrderedListing list => ValidateQuorum("r", list.R, ring, localDataCenter),
-        _ => null,
-    };
+    public static RequestFailure? ValidateQuorum(IProtocolMessage request, Ring ring, string localDataCenter) =>
+        RequestLimits.ValidateLevel(request, ring.ReplicasIn(localDataCenter), localDataCenter);
 
     /// <summary>
     /// Rejects the retry of a strong write whose ID has no timestamp. Another node replaced that ID on the first attempt, so this node
@@ -67,7 +62,7 @@ internal static class RequestCheck
     public static RequestFailure? ValidateFormat(IProtocolMessage request, Ring ring)
     {
         if (request is not MergeableUpdate update) return null;
-        var feature = update.KeepsExpiry ? GatedFeature.InitialExpiry : GatedFeature.MergeableValues;
+        var feature = update is { KeepsExpiry: true, TimeToLive: not null } ? GatedFeature.InitialExpiry : GatedFeature.MergeableValues;
         return feature.IsEnabledIn(ring.Document) ? null : new BadRequest(feature.Refusal);
     }
 
@@ -77,14 +72,4 @@ internal static class RequestCheck
         Delete => ReservedKeys.IsInternal(request.Key.Span),
         _ => ReservedKeys.Contains(request.Key.Span),
     };
-
-    private static BadRequest? ValidateQuorum(string name, Consistency level, Ring ring, string localDataCenter)
-    {
-        if (!level.IsKnown) return new BadRequest($"{name} is {level}, which this release does not support. Use {Consistency.Choices}.");
-        var replicas = ring.ReplicasIn(localDataCenter);
-        var where = localDataCenter.Length == 0 ? "" : $" in data center {localDataCenter}";
-        return level.Code > replicas
-            ? new BadRequest($"{name} is {level}, but the replication factor{where} is {replicas}. Use a lower value.")
-            : null;
-    }
 }

@@ -13,7 +13,7 @@ internal sealed record ProjectionOffset(long Offset, string? Tag)
     /// <exception cref="InvalidOperationException">The key holds something other than an offset for this tag.</exception>
     public static async Task<long> ReadAsync(AkkaKvTransaction transaction, string key, string? tag)
     {
-        if (await transaction.GetAsync<string>(key).ConfigureAwait(false) is not { } text) return 0;
+        if (await transaction.GetValueAsync<string>(key).ConfigureAwait(false) is not { } text) return 0;
         const string advice = "Give each projection its own offset key.";
         if (Parse(text) is not { Offset: > 0 } stored)
             throw new InvalidOperationException($"The key '{key}' does not hold the offset of a projection. {advice}");

@@ -14,7 +14,7 @@ internal sealed class CounterApplication : Application
     {
         var window = await Client.GetEntryAsync<long>(Window);
         Assert.Equal(window.Exists, window.ExpiresAt is not null);
-        _sums = new() { [Total] = await Client.GetAsync<long>(Total), [Window] = window.Exists ? window.Value : 0 };
+        _sums = new() { [Total] = await Client.GetValueAsync<long>(Total) ?? 0, [Window] = window.Exists ? window.Value : 0 };
         return new(_sums);
     }
 

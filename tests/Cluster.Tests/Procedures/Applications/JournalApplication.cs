@@ -34,7 +34,7 @@ internal sealed class JournalApplication() : PersistentApplication(actorCount: 4
             AssertEvents("EventsByPersistenceId", id, count, await ListAsync(journal.CurrentEventsByPersistenceId(id, 0, long.MaxValue)));
             AssertEvents("EventsByTag", id, count, tagged);
             AssertEvents("AllEvents", id, count, all);
-            var projected = await Client.GetAsync<long>(Views + id);
+            var projected = await Client.GetValueAsync<long>(Views + id) ?? 0;
             Assert.True(projected == count, $"The projection has counted {projected} events of {id}, which has {count}.");
         }
 
@@ -80,7 +80,7 @@ internal sealed class JournalApplication() : PersistentApplication(actorCount: 4
     private static async Task CountAsync(AkkaKvTransaction transaction, EventEnvelope envelope)
     {
         var key = Views + envelope.PersistenceId;
-        transaction.Put(key, await transaction.GetAsync<long>(key) + 1);
+        transaction.Put(key, (await transaction.GetValueAsync<long>(key) ?? 0) + 1);
     }
 
     private static void AssertEvents(string query, string id, long count, IEnumerable<EventEnvelope> envelopes)

@@ -20,7 +20,7 @@ internal sealed class LockApplication : Application
     {
         await using var rival = await Client.TryAcquireAsync(LeaderLock, Duration);
         Assert.True(rival is null, "A held lock was granted again.");
-        return new() { [Jobs] = await Client.GetAsync<long>(Jobs) };
+        return new() { [Jobs] = await Client.GetValueAsync<long>(Jobs) ?? 0 };
     }
 
     public override async Task WriteAsync()

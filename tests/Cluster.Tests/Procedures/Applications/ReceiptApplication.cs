@@ -17,7 +17,7 @@ internal sealed class ReceiptApplication : Application
 
     public override async Task<Dictionary<string, long>> ReadAsync()
     {
-        _total = await Client.GetAsync<long>(Total);
+        _total = await Client.GetValueAsync<long>(Total) ?? 0;
         return new() { [Total] = _total };
     }
 
@@ -41,7 +41,7 @@ internal sealed class ReceiptApplication : Application
     private async Task RetryAsync(Transact request, long originalTotal, ProcedureEffect effect)
     {
         var reply = await Client.SendAsync(request with { WriteId = request.WriteId?.AsRetry() });
-        var added = await Client.GetAsync<long>(Total) - _total;
+        var added = (await Client.GetValueAsync<long>(Total) ?? 0) - _total;
         var description = $"The retry of payment {originalTotal} added {added} to a total of {_total}, and returned {reply}.";
 
         if (effect is ProcedureEffect.Kept or ProcedureEffect.Deleted)

@@ -28,7 +28,7 @@ internal sealed class TransactionApplication : Application
     private static async Task<Dictionary<string, long>> ReadAllAsync(AkkaKvTransaction transaction)
     {
         var values = new Dictionary<string, long>();
-        foreach (var key in Keys) values[key] = await transaction.GetAsync<long>(key);
+        foreach (var key in Keys) values[key] = await transaction.GetValueAsync<long>(key) ?? 0;
         return values;
     }
 }

@@ -24,7 +24,7 @@ public sealed class BatchEndpointTests(SharedCluster shared)
             new AkkaKvOptions { Endpoints = [address], Timeout = Eventually.Limit, DisableDirectConnections = true });
         var values = Enumerable.Range(0, count).ToDictionary(number => $"k{number}", number => $"{number}".PadRight(valueBytes));
         await kv.PutManyAsync(values);
-        var read = await Task.WhenAll(values.Keys.Take(200).Select(key => kv.GetAsync<string>(key)));
+        var read = await Task.WhenAll(values.Keys.Take(200).Select(key => kv.GetValueAsync<string>(key)));
         Assert.Equal(values.Values.Take(200), read);
         Assert.Equal(count, await kv.ScanAsync<string>("k").CountAsync());
     }

@@ -30,7 +30,7 @@ public sealed class HttpCounterTests
         Assert.Equal((HttpStatusCode.OK, "counter/a", "-1"), (last.Status, last.Json.GetProperty("key").GetString(), last.Json.GetProperty("value").GetString()));
         var read = await cluster[2].Http.GetAsync("/kv/counter/a");
         Assert.Equal(("-1", last.ETag, last.Version), (read.Json.GetProperty("value").GetString(), read.ETag, read.Version));
-        Assert.Equal(-1, await kv.GetAsync<long>("counter/a"));
+        Assert.Equal(-1, await kv.GetValueAsync<long>("counter/a") ?? 0);
 
         // As with any write, a context or ETag makes the addition conditional.
         Assert.Equal(HttpStatusCode.OK, (await AddAsync(cluster[0], "key=counter/a", ("If-Match", read.ETag))).Status);
@@ -44,7 +44,7 @@ public sealed class HttpCounterTests
             Assert.Equal("1", (await AddAsync(cluster[node], "key=counter/b", ("X-AkkaKv-Write-Id", id + mark))).Json.GetProperty("value").GetString());
         Assert.Equal("Timeout", (await AddAsync(cluster[0], "key=counter/b", ("X-AkkaKv-Write-Id", $"{id.Source:N}-1;retry"))).Error);
         Assert.Equal("BadRequest", (await AddAsync(cluster[0], "key=counter/b", ("X-AkkaKv-Write-Id", $"{id.Source:N}-{ulong.MaxValue}"))).Error);
-        Assert.Equal(1, await kv.GetAsync<long>("counter/b"));
+        Assert.Equal(1, await kv.GetValueAsync<long>("counter/b"));
     }
 
     [Fact]

@@ -165,8 +165,8 @@ public sealed class GoldenDirectoryTests
             case "33b778c4":
                 var ring = node.Running.Parts.Context.Ring!.Document;
                 Assert.Equal((16, PartitionSizing.Pinned), (ring.Partitions.Length, ring.PartitionSizing));
-                Assert.Null(await kv.GetAsync<string>("purged/1"));
-                for (var key = 0; key < 20; key++) Assert.Equal($"value-{key}", await kv.GetAsync<string>($"logged/{key}"));
+                Assert.Null(await kv.GetValueAsync<string>("purged/1"));
+                for (var key = 0; key < 20; key++) Assert.Equal($"value-{key}", await kv.GetValueAsync<string>($"logged/{key}"));
                 await CheckMergeableValuesAsync(node);
                 break;
             case "3e71c1e7":
@@ -364,7 +364,7 @@ public sealed class GoldenDirectoryTests
         var store = node.Running.Parts.Disk.Stores.Single();
         foreach (var key in Enumerable.Range(0, 20).Select(number => $"large/{number}"))
         {
-            Assert.Equal(key.PadRight(3_000, '.'), await kv.GetAsync<string>(key));
+            Assert.Equal(key.PadRight(3_000, '.'), await kv.GetValueAsync<string>(key));
             var rowKey = RowKey.Of(Encoding.UTF8.GetBytes(key));
             Assert.True(store.Holds(rowKey, StoredDigests.Of(rowKey, store.Get(rowKey)!.Value.Span)), key);
         }
@@ -374,7 +374,7 @@ public sealed class GoldenDirectoryTests
     {
         Assert.Equal(HttpStatusCode.Unauthorized, (await node.Http.GetAsync("/kv/user/1")).Status);
         await using var reader = Connect(node, "reader");
-        Assert.Equal("name-1", await reader.GetAsync<string>("user/1"));
+        Assert.Equal("name-1", await reader.GetValueAsync<string>("user/1"));
         await Assert.ThrowsAsync<AkkaKvAccessException>(() => reader.PutAsync("user/1", "changed"));
     }
 
@@ -383,7 +383,7 @@ public sealed class GoldenDirectoryTests
     {
         Assert.Equal(43, await kv.AddAsync("strong/counter"));
         await kv.PutAsync("user/0", "renamed");
-        Assert.Equal("renamed", await kv.GetAsync<string>("user/0"));
+        Assert.Equal("renamed", await kv.GetValueAsync<string>("user/0"));
     }
 
     /// <summary>The entries come from a build, from applied notes, and from notes that are only in the commit log.</summary>
@@ -413,9 +413,9 @@ public sealed class GoldenDirectoryTests
 
     private static async Task CheckOrdinaryKeysAsync(IAkkaKvClient kv)
     {
-        for (var user = 0; user < 100; user++) Assert.Equal($"name-{user}", await kv.GetAsync<string>($"user/{user}"));
-        Assert.Null(await kv.GetAsync<string>("deleted"));
-        Assert.Null(await kv.GetAsync<string>("expired"));
+        for (var user = 0; user < 100; user++) Assert.Equal($"name-{user}", await kv.GetValueAsync<string>($"user/{user}"));
+        Assert.Null(await kv.GetValueAsync<string>("deleted"));
+        Assert.Null(await kv.GetValueAsync<string>("expired"));
     }
 
     /// <summary>These values fill one table for each partition. They are all equal, which keeps the archive small.</summary>
@@ -425,7 +425,7 @@ public sealed class GoldenDirectoryTests
         byte[] blob = [.. half, .. Enumerable.Reverse(half)];
         for (var key = 0; key < 560; key++)
             Assert.Equal(blob, Assert.IsType<Found>(await kv.SendAsync(new Get($"blob/{key}"))).Value.ToArray());
-        Assert.Equal("after", await kv.GetAsync<string>("changed"));
+        Assert.Equal("after", await kv.GetValueAsync<string>("changed"));
     }
 
     private static async Task CheckSiblingsAsync(IAkkaKvClient kv)
@@ -433,7 +433,7 @@ public sealed class GoldenDirectoryTests
         var found = Assert.IsType<Found>(await kv.SendAsync(new Get("siblings")));
         Assert.Equal(["one", "two"], found.Versions.Select(version => Encoding.UTF8.GetString(version.Value.Span)).Order());
         await kv.PutAsync("siblings", "merged", new AkkaKvWriteOptions { Context = (await kv.GetEntryAsync<string>("siblings")).Context });
-        Assert.Equal("merged", await kv.GetAsync<string>("siblings"));
+        Assert.Equal("merged", await kv.GetValueAsync<string>("siblings"));
     }
 
     /// <summary>The last five siblings exist only as patches in the commit log.</summary>
@@ -448,26 +448,26 @@ public sealed class GoldenDirectoryTests
     /// <summary>The stored value was confirmed by a retry, so a late attempt of its write must not replace a newer value.</summary>
     private static async Task CheckRetryMarkAsync(IAkkaKvClient kv)
     {
-        Assert.Equal("first", await kv.GetAsync<string>("retried"));
+        Assert.Equal("first", await kv.GetValueAsync<string>("retried"));
         await kv.PutAsync("retried", "later");
         var id = new WriteId(Guid.ParseExact(new string('1', 32), "N"), 1);
         Assert.IsType<Written>(await kv.SendAsync(new Put("retried", "first") { WriteId = id }));
-        Assert.Equal("later", await kv.GetAsync<string>("retried"));
+        Assert.Equal("later", await kv.GetValueAsync<string>("retried"));
     }
 
     /// <summary>Two keys have an unresolved intent, and the third has a before-image.</summary>
     private static async Task CheckTransactionsAsync(IAkkaKvClient kv, TestNode node)
     {
         Assert.Contains(NodeFeature.Transactions, node.Running.Parts.Context.Ring!.Document.Features);
-        Assert.Equal("after", await kv.GetAsync<string>("strong/committed"));
-        Assert.Equal("before", await kv.GetAsync<string>("strong/undecided"));
-        Assert.Equal("after", await kv.GetAsync<string>("strong/image"));
+        Assert.Equal("after", await kv.GetValueAsync<string>("strong/committed"));
+        Assert.Equal("before", await kv.GetValueAsync<string>("strong/undecided"));
+        Assert.Equal("after", await kv.GetValueAsync<string>("strong/image"));
     }
 
     private static async Task CheckTransferAsync(IAkkaKvClient kv)
     {
         Assert.IsType<Transacted>(await kv.SendAsync(new Transact([], [new Add("strong/from", -1), new Add("strong/to", 1)])));
-        Assert.Equal((-43, 43), (await kv.GetAsync<int>("strong/from"), await kv.GetAsync<int>("strong/to")));
+        Assert.Equal((-43, 43), (await kv.GetValueAsync<int>("strong/from") ?? 0, await kv.GetValueAsync<int>("strong/to") ?? 0));
     }
 
     /// <summary>Lookups by member depend on the hash function and the key encodings of the tree.</summary>
@@ -508,15 +508,15 @@ public sealed class GoldenDirectoryTests
     {
         const long storedRevisionFloor = 1_798_225_432_979_000;
         Assert.Equal(43, await kv.AddAsync("strong/counter"));
-        Assert.Null(await kv.GetAsync<string>("strong/window"));
+        Assert.Null(await kv.GetValueAsync<string>("strong/window"));
         await using var lease = await kv.TryAcquireAsync("strong/new-lock", Eventually.Limit);
         Assert.True(lease?.FencingToken > storedRevisionFloor, "The fencing token must exceed the ring's revision floor.");
     }
 
     private static async Task CheckStrongKeysAsync(IAkkaKvClient kv)
     {
-        Assert.Equal("second", await kv.GetAsync<string>("strong/document"));
-        Assert.Null(await kv.GetAsync<string>("strong/deleted"));
+        Assert.Equal("second", await kv.GetValueAsync<string>("strong/document"));
+        Assert.Null(await kv.GetValueAsync<string>("strong/deleted"));
         Assert.Equal(43, await kv.AddAsync("strong/counter"));
         var replace = new Put("strong/document", "third") { Condition = new WriteCondition(WriteConditionKind.ETagIs, "0000000000000002") };
         Assert.Equal("3", Assert.IsType<Written>(await kv.SendAsync(replace)).Version);
