@@ -143,8 +143,17 @@ internal sealed class Checker
                 $"{call} read older data than its context: {Trace.Short(reply)} lacks "
                 + $"{HistoryOf(call.Key).Print(call.Floor.Except(KnownBy(call.Key, reply)))}.");
         if (reply is RequestFailure and not RequestTimeout) return;
-        if (call.IsOfQuietDay && reply is RequestTimeout && !_simulation.IsScripted)
+        if (call.IsOfQuietDay && reply is RequestTimeout timeout && !_simulation.IsScripted && !HasRacedUnconditionalWrite(call, timeout))
             throw new SimulationFault($"{call} returned {Trace.Short(reply)} in a run without faults.");
+    }
+
+    /// <summary>Conditional writes wait for each other, but a write without a condition waits for nobody.</summary>
+    private bool HasRacedUnconditionalWrite(Call call, RequestTimeout timeout)
+    {
+        var births = HistoryOf(call.Key).Births;
+        var own = births.FirstOrDefault(birth => birth.Write == call.Write);
+        return timeout.CauseCode == CauseCode.ConcurrentWrite && own is not null
+            && births.Any(other => !other.IsConditional && !own.Past.Contains(other.Place) && !other.Past.Contains(own.Place));
     }
 
     /// <summary>

@@ -19,6 +19,8 @@ internal sealed record Birth(int Place, Dot Dot, DotSet Past, ClientWrite Write,
     /// <summary>True once a retry has confirmed this first attempt. Superseding it then hides the write's other copies.</summary>
     public bool IsConfirmed { get; set; }
 
+    public bool IsConditional { get; set; }
+
     /// <summary>For a delete with a horizon, the Unix time in milliseconds before which it may hide concurrent versions.</summary>
     public long? Horizon { get; set; }
 

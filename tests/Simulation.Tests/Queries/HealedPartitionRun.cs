@@ -143,6 +143,9 @@ internal sealed class HealedPartitionRun
         ClientReply? last = null;
         ReadPage(listing, [], reply => last = reply);
         _simulation.RunUntil(() => last is not null, "the listing has ended");
+
+        // The simulation also damages key indexes, which then need time to be rebuilt.
+        if (last is IndexNotReady) return;
         if (last is RequestFailure failure) throw new SimulationFault($"{listing} failed after the partition had healed: {failure.Message}");
         if (RunningNodes.Count < _simulation.Nodes.Length) _simulation.Checker.Cover("listed with a node down");
     }

@@ -81,6 +81,13 @@ internal static class ClusterScan
         ClientReply? answer = null;
         simulation.NodeOf(coordinator).Coordinate(scan, remainingMilliseconds: 1000, reply => answer = reply);
         simulation.RunUntil(() => answer is not null, "a scan completed");
-        return answer as ScanPage ?? throw new SimulationFault($"A scan of a healthy cluster returned {answer}.");
+        return answer as ScanPage
+            ?? throw new SimulationFault($"A scan of a healthy cluster returned {answer}. {string.Join(' ', simulation.Members.Select(AwaitedBy))}");
+    }
+
+    private static string AwaitedBy(SimNode node)
+    {
+        var peers = node.Simulation.Members.Where(peer => node.CatchUp.LacksFrom(member => member == peer.Id));
+        return $"{node} awaits [{string.Join(' ', peers)}], of which {node.CatchUp.Unheard} have not reported.";
     }
 }

@@ -63,6 +63,7 @@ internal sealed class FaultSchedule
         foreach (var node in Nodes) node.Resume();
         foreach (var node in Nodes.Where(node => !node.IsUp)) node.Start();
         Notice(chance: 1);
+        foreach (var node in Nodes) node.RepeatHandshakes();
         // Close all purges, so that tombstones are repaired like other records again.
         foreach (var purges in Nodes.Select(node => node.Replica.Purges))
         {

@@ -22,6 +22,7 @@ internal sealed class SimNode : ICoordinatorPort
 
     /// <summary>The unreachable peers that are only suspected: their lanes are still open.</summary>
     private readonly HashSet<ReplicaId> _laneOpen = [];
+    private readonly List<SimNode> _ungreeted = [];
 
     /// <summary>Maps a request to its attempt by the identity of the key array. Each attempt has its own copy of the key.</summary>
     private readonly ConditionalWeakTable<byte[], Attempt> _attempts = [];
@@ -328,10 +329,22 @@ internal sealed class SimNode : ICoordinatorPort
         var (status, _) => status,
     };
 
+    /// <summary>Performs the handshakes that a cut link prevented at startup. A real node keeps repeating its hello.</summary>
+    public void RepeatHandshakes() => EventQueue.RunInline(() =>
+    {
+        foreach (var other in _ungreeted.Where(other => IsUp && other.IsUp).ToList()) Greet(other);
+    });
+
     /// <summary>Performs the lane handshake in both directions.</summary>
     private void Greet(SimNode other)
     {
-        if (Simulation.Network.IsCut(this, other) || Simulation.Network.IsCut(other, this)) return;
+        _ungreeted.Remove(other);
+        if (Simulation.Network.IsCut(this, other) || Simulation.Network.IsCut(other, this))
+        {
+            _ungreeted.Add(other);
+            return;
+        }
+
         Hear(other, other.Clocks.PhysicalMilliseconds);
         other.Hear(this, Clocks.PhysicalMilliseconds);
         other.Open(this);
@@ -518,7 +531,7 @@ internal sealed class SimNode : ICoordinatorPort
         if (reply is DotAssigned assigned && attempt is not null) (attempt.Record, attempt.IsRepeat) = (assigned.Record, assigned.IsRepeat);
         // Versions that the write finds in its local replica, when rereading for owners that have purged, also count as discovered.
         if (from == this && number > attempt?.DotRequestNumber && attempt is { IsFinished: false, Record: { } made } && reply is ReplicaRecord { Record.IsEmpty: false } held
-            && RecordMerge.UnseenBy(made, RecordCodec.Decode(held.Record)) is not null)
+            && RecordMerge.HasUnseen(made, RecordCodec.Decode(held.Record)))
             attempt.Meets(from, known);
         if (reply is ReplicaStored stored && attempt is { IsFinished: false } && attempt.Turn == turn)
         {

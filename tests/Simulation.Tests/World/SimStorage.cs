@@ -339,9 +339,11 @@ internal class SimStorage : IStorePort, IStoreObserver
         var request = (WriteRequest)attempt.Request;
         var isWithoutContext = request.Context.IsEmpty && request.Condition.Kind == WriteConditionKind.None;
         var isBlind = history.IsLastWriteWins || (isWithoutContext && !history.KeepsConcurrent);
-        if (history.KeepsConcurrent && isWithoutContext && request is Put && record.Siblings.Length == 1)
+        var hasReplacedOthers = record.Siblings.Length == 1
+            || (spared.Count > 0 && history.CertainOf(known).Except(spared).Any(other => other.Write != attempt.Call.Write));
+        if (history.KeepsConcurrent && isWithoutContext && request is Put && hasReplacedOthers)
         {
-            // The put replaced all stored versions. This is allowed only if none had a live value by the coordinator's clock.
+            // The put replaced stored versions. This is allowed only if none had a live value by the coordinator's clock.
             var now = dotRequest.ExpiredBy is { } expiredBy ? DateTimeOffset.FromUnixTimeMilliseconds(expiredBy) : DateTimeOffset.MinValue;
             var live = history.LowestOf(known).Where(other => !other.IsDropped && other.ValueAt(now) is not null).ToList();
             var ended = live.Find(other => other.Write != attempt.Call.Write);
@@ -360,6 +362,7 @@ internal class SimStorage : IStorePort, IStoreObserver
             past = past.With(copy.Place);
         var birth = history.Bear(sibling, past, attempt.Call.Write!, sibling.WriteId.IsRetry);
         birth.Horizon = dotRequest.Horizon;
+        birth.IsConditional = dotRequest.IsConditional;
         if (Simulation.Trace.IsOn) Simulation.Trace.Add($"{Node} gives {birth.Write} the dot {birth.Dot}: {held} -> {record}");
         return known.Union(past).With(birth.Place);
     }

@@ -65,11 +65,15 @@ internal sealed class FirstAttempt(long sentAt, long ageMilliseconds, ReplicaId 
         return later.Any(version => !read.Descends(version.Past) && (version.IsTombstone || sentAt < history.CompleteSince));
     }
 
-    /// <summary>The past of a retry that would otherwise supersede the whole record.</summary>
-    public static VersionVector PastWithout(ImmutableArray<Sibling> later, Record stored, CausalContext? context)
+    /// <summary>The past of a retry that supersedes versions which its client has not read.</summary>
+    /// <param name="later">The versions to keep.</param>
+    /// <param name="stored">The record.</param>
+    /// <param name="whole">The past that a first attempt would have.</param>
+    /// <param name="context">What the client has read.</param>
+    public static VersionVector PastWithout(ImmutableArray<Sibling> later, Record stored, VersionVector whole, CausalContext? context)
     {
         var past = context?.Vector ?? VersionVector.Empty;
-        foreach (var sibling in stored.Siblings)
+        foreach (var sibling in stored.Siblings.Where(sibling => whole.Covers(sibling.Dot)))
         {
             // A vector that covers a dot also covers the lower dots of the same actor.
             var seen = sibling.Past.With(sibling.Dot);

@@ -136,7 +136,7 @@ internal sealed class RecordMerge
         var supersedesAllStored = request.SupersedesLocalVersions || (request.KeepsSiblings && stored?.IsGone(request.ExpiredBy) == true);
         var past = supersedesAllStored && stored is not null ? causalContext.Merge(stored.Vector) : causalContext;
         if (!later.IsEmpty && (supersedesAllStored || request.Context is null))
-            past = FirstAttempt.PastWithout(later, stored!, request.Context).Without(PrunedFrom(token, stored).ToHashSet());
+            past = FirstAttempt.PastWithout(later, stored!, past, request.Context).Without(PrunedFrom(token, stored).ToHashSet());
 
         // A fallback node may have handed off the record with the previous dot.
         if (isRepeat || previousDot != default) written = written with { WriteId = written.WriteId.AsRetry() };
@@ -344,13 +344,13 @@ internal sealed class RecordMerge
     public void BeforeRemovingRange(TokenRange range) => _epochs.AdvanceRangeEpochs(range);
 
     /// <summary>
-    /// Returns the merged record if it has <see cref="RetryMarks"/> that the incoming record lacks, or if the incoming version survives in
-    /// it next to siblings that its writer has not seen; otherwise null. Duplicates of the same write do not count as unseen.
+    /// True if the merged record has <see cref="RetryMarks"/> that the incoming record lacks, or if the incoming version survives in it
+    /// next to siblings that its writer has not seen. Duplicates of the same write do not count as unseen.
     /// </summary>
-    public static Record? UnseenBy(Record incoming, Record stored)
+    public static bool HasUnseen(Record incoming, Record stored)
     {
-        if (RetryMarks.AnyMissing(incoming, stored)) return stored;
-        if (stored.Siblings.Length == 1) return null;
+        if (RetryMarks.AnyMissing(incoming, stored)) return true;
+        if (stored.Siblings.Length == 1) return false;
         var (survives, isUnseen) = (false, false);
         foreach (var sibling in stored.Siblings)
         {
@@ -358,7 +358,7 @@ internal sealed class RecordMerge
             else isUnseen |= !incoming.Siblings.Any(sibling.IsSameWriteAs);
         }
 
-        return survives && isUnseen ? stored : null;
+        return survives && isUnseen;
     }
 
     /// <summary>

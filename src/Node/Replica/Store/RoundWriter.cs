@@ -341,7 +341,7 @@ internal sealed class RoundWriter(
         if (store.HintFor != default) Hints?.Store(round, store.Key, store.HintFor, row.Record!, store.Record.Length);
 
         // If the store already had the record, nothing was written, but the acknowledgment still waits for this round.
-        var hasUnseen = store.AsksForUnseen && RecordMerge.UnseenBy(incoming, row.Record!) is not null;
+        var hasUnseen = store.AsksForUnseen && RecordMerge.HasUnseen(incoming, row.Record!);
         round.ReplyAfterCommit(write, Acknowledgment(row, store, incoming, hasUnseen));
     }
 

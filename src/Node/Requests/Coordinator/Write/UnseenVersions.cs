@@ -40,7 +40,7 @@ internal sealed class UnseenVersions
     /// <summary>Adds the local replica's current record, if it has versions that <paramref name="written"/> does not.</summary>
     public void AddLocal(ReplicaRecord local, Record written)
     {
-        if (TryDecode(local.Record) is { } record && RecordMerge.UnseenBy(written, record) is not null)
+        if (TryDecode(local.Record) is { } record && RecordMerge.HasUnseen(written, record))
             _versions = _versions.Merge(new(record, local.PurgeNumber));
     }
 
