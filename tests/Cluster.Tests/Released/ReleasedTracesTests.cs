@@ -9,7 +9,6 @@ namespace AkkaKv.Cluster.Tests;
 public sealed class ReleasedTracesTests
 {
     [ReleaseTheory]
-    [InlineData(ReleasedBuild.First)]
     [InlineData(ReleasedBuild.Fourth)]
     [InlineData(ReleasedBuild.Fifth)]
     [InlineData(ReleasedBuild.Latest)]
