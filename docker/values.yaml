@@ -23,6 +23,12 @@ dataCenter: ""
 # For a release that joins another's cluster: that cluster's seed nodes, as host:port and in the same order.
 seedNodes: []
 networkPolicy:
+  enabled: true
+  # The namespaces whose labeled pods may connect, such as { matchLabels: { team: shop } }. The default is all of them. Pods with the label
+  # akkakv-client in the release's own namespace are always admitted.
+  namespaceSelector: {}
+  # Network policy peers that may reach the HTTP, Redis and lane ports, such as the addresses behind a load balancer.
+  extraClients: []
   # Network policy peers that may reach the Akka and lane ports, such as the nodes of another data center: [{ ipBlock: { cidr: ... } }].
   extraPeers: []
 
@@ -152,5 +158,6 @@ settings: {}
 # Patches for the StatefulSets and the client service, which are applied last. Maps are merged, so are lists whose items have names, and
 # null removes a key:
 #   service: { metadata: { annotations: { example.net/internal: "true" } }, spec: { type: LoadBalancer } }
+# Admit the clients of a load balancer in networkPolicy.extraClients.
 statefulSet: {}
 service: {}

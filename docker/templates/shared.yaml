@@ -8,18 +8,25 @@
 
 {{- $service := include "akkakv.read" (list . "base/service.yaml") | fromYaml -}}
 {{- $policy := include "akkakv.read" (list . "base/networkpolicy.yaml") | fromYaml -}}
+{{- $nodes := first $policy.spec.ingress -}}
+{{- $clients := index $policy.spec.ingress 1 -}}
 {{- if .Values.redis.enabled -}}
   {{- $_ := set $service.spec "ports" (append $service.spec.ports (dict "name" "redis" "port" 6379 "targetPort" "redis")) -}}
-  {{- $clients := index $policy.spec.ingress 1 -}}
   {{- $_ := set $clients "ports" (append $clients.ports (dict "protocol" "TCP" "port" "redis")) -}}
 {{- end -}}
-{{- with (.Values.networkPolicy).extraPeers -}}
-  {{- $nodes := first $policy.spec.ingress -}}
-  {{- $_ := set $nodes "from" (concat $nodes.from .) -}}
+{{- with (.Values.networkPolicy).namespaceSelector -}}
+  {{- $selector := . -}}
+  {{- /* The jobs are clients too. */ -}}
+  {{- $_ := set $clients "from" (append $clients.from (dict "podSelector" (deepCopy (last $clients.from).podSelector))) -}}
+  {{- range $rule := list $nodes $clients -}}
+    {{- range $rule.from }}{{ if hasKey . "namespaceSelector" }}{{ $_ := set . "namespaceSelector" $selector }}{{ end }}{{ end -}}
+  {{- end -}}
 {{- end -}}
+{{- with (.Values.networkPolicy).extraPeers }}{{ $_ := set $nodes "from" (concat $nodes.from .) }}{{ end -}}
+{{- with (.Values.networkPolicy).extraClients }}{{ $_ := set $clients "from" (concat $clients.from .) }}{{ end -}}
 {{- include "akkakv.merge" (list $service .Values.service) -}}
 {{- include "akkakv.print" (list . $service) -}}
-{{- include "akkakv.print" (list . $policy) -}}
+{{- if ne (toString (.Values.networkPolicy).enabled) "false" }}{{ include "akkakv.print" (list . $policy) }}{{ end -}}
 
 {{- range regexSplit `(?m)^---$` (include "akkakv.read" (list . "base/rbac.yaml")) -1 -}}
   {{- $object := fromYaml . -}}

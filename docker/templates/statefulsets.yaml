@@ -19,15 +19,23 @@
 {{- with .Values.dataCenter }}{{ include "akkakv.configure" (list $base (dict "node.data-center" .)) }}{{ end -}}
 
 {{- if .Values.zones -}}
-  {{- /* Only the first seed can form a cluster. While a set without zones exists, the zones must join its cluster. */ -}}
+  {{- /*
+  While a set without zones exists, the zones must join its cluster. Without an API server, lookup cannot see that set, so its first pods
+  are always seeds. Only the first seed can form a cluster, and only if no other seed has one.
+  */ -}}
+  {{- $pods := list -}}
+  {{- if lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}{{ $pods = list (printf "%s-0" $name) }}{{ end -}}
+  {{- range splitList "," $sets }}{{ $pods = append $pods (printf "%s-0" .) }}{{ end -}}
+  {{- range until 3 }}{{ $pods = append $pods (printf "%s-%d" $name .) }}{{ end -}}
   {{- $seeds := list -}}
-  {{- if lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}{{ $seeds = list (printf "%s-0.$(POD_DOMAIN):4053" $name) }}{{ end -}}
-  {{- range splitList "," $sets }}{{ $seeds = append $seeds (printf "%s-0.$(POD_DOMAIN):4053" .) }}{{ end -}}
+  {{- range uniq $pods }}{{ $seeds = append $seeds (printf "%s.$(POD_DOMAIN):4053" .) }}{{ end -}}
   {{- include "akkakv.configure" (list $base (dict "cluster.seed-nodes" (join "," $seeds))) -}}
 {{- end -}}
 {{- with .Values.seedNodes }}{{ include "akkakv.configure" (list $base (dict "cluster.seed-nodes" (join "," .))) }}{{ end -}}
 {{- /* An upgrade changes all zones at once, and a rollback begins while a pod is not ready. The guard then only orders the restarts. */ -}}
 {{- $_ := set $base.metadata "annotations" (dict "akkakv/ordered-rollout" "true") -}}
+{{- /* Argo CD skips the check against deleting a StatefulSet, which needs an API server, and ignores helm.sh/resource-policy. */ -}}
+{{- $_ := set $base.metadata.annotations "argocd.argoproj.io/sync-options" "Prune=false" -}}
 {{- with .Values.declarations -}}
   {{- /* Kubernetes expands $(NAME) in a variable, and turns $$ into $. */ -}}
   {{- include "akkakv.configure" (list $base (dict "cluster.declarations" (toJson . | replace "$" "$$"))) -}}

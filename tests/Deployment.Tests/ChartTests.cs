@@ -34,6 +34,7 @@ public sealed class ChartTests : IDisposable
                 .SelectMany(one => KubernetesYaml.Serialize(one).Split('\n').Select(line => $"{one.Kind}: {line.Trim(' ', '-')}"))
                 .Where(line => !line.Contains("app.kubernetes.io/instance", StringComparison.Ordinal))
                 .Where(line => !line.Contains("helm.sh/", StringComparison.Ordinal))
+                .Where(line => !line.Contains("argocd.argoproj.io/", StringComparison.Ordinal))
                 .Where(line => line is not ("StatefulSet: annotations:" or "StatefulSet: akkakv/ordered-rollout: \"true\""))
                 .Except(["StatefulSet: name: AKKAKV__AUTOSCALE__KUBERNETES__STATEFUL_SET", "StatefulSet: value: akkakv"])
                 .Order(StringComparer.Ordinal),
@@ -80,7 +81,7 @@ public sealed class ChartTests : IDisposable
         Assert.Equal(["a", "b", "c"], nodes.Select(node => node.Rack));
         Assert.Equal(["a", "b", "c"], sets.Select(set => set.Spec.Template.Spec.NodeSelector["topology.kubernetes.io/zone"]));
         Assert.Equal("shop-akkakv-a-0.shop-akkakv-nodes.akkakv.svc.example.test", nodes[0].PublicHost);
-        Assert.All(nodes, node => Assert.Equal(nodes.Select(seed => $"{seed.PublicHost}:4053"), node.Cluster.SeedNodes));
+        Assert.All(nodes, node => Assert.Equal(nodes.Select(seed => $"{seed.PublicHost}:4053"), node.Cluster.SeedNodes.Take(3)));
         Assert.All(nodes, node => Assert.Equal(string.Join(',', names), node.Autoscale.Kubernetes!.StatefulSet));
         Assert.Equal(12, nodes[0].Autoscale.Most);
         Assert.All(made.All.OfType<V1Role>().Single().Rules, rule => Assert.Equal(names, rule.ResourceNames));
@@ -89,6 +90,19 @@ public sealed class ChartTests : IDisposable
         var variables = sets[0].Spec.Template.Spec.Containers[0].Env;
         Assert.Contains(variables, one => one is { Name: "AKKAKV__AUTOSCALE__CPU_PERCENT__HIGH", Value: "60" });
         Assert.Equal("50Gi", sets[0].Spec.VolumeClaimTemplates[0].Spec.Resources.Requests["storage"].ToString());
+    }
+
+    [ProgramFact("helm")]
+    public async Task Adding_zones_without_an_api_server_should_keep_and_join_the_existing_cluster()
+    {
+        var before = await RenderAsync("shop", Plaintext);
+        var after = await RenderAsync("shop", Plaintext, "zones={a,b,c}");
+
+        Assert.Equal("Prune=false", before.Set.GetAnnotation("argocd.argoproj.io/sync-options"));
+        Assert.All(after.All.OfType<V1StatefulSet>(), set => Assert.Subset(SeedsOf(set), SeedsOf(before.Set)));
+
+        static HashSet<string> SeedsOf(V1StatefulSet set) =>
+            [.. set.Spec.Template.Spec.Containers[0].Env.Single(one => one.Name == "AKKAKV__CLUSTER__SEED_NODES").Value.Split(',')];
     }
 
     [ProgramFact("helm")]

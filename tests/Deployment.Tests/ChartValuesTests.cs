@@ -102,6 +102,44 @@ public sealed class ChartValuesTests : IDisposable
     }
 
     [ProgramFact("helm")]
+    public async Task Narrowed_network_policy_should_admit_only_the_named_clients_and_the_jobs()
+    {
+        var made = await RenderAsync("""
+            backup: { enabled: true }
+            networkPolicy: { namespaceSelector: { matchLabels: { team: shop } }, extraClients: [{ ipBlock: { cidr: 192.0.2.0/24 } }] }
+            """);
+
+        var rules = made.All.OfType<V1NetworkPolicy>().Single().Spec.Ingress;
+        var (nodes, clients) = (rules[0].FromProperty, rules[1].FromProperty);
+        var selectors = nodes.Concat(clients).Select(peer => peer.NamespaceSelector).OfType<V1LabelSelector>();
+        Assert.Equal(["shop", "shop"], selectors.Select(selector => selector.MatchLabels["team"]));
+        Assert.DoesNotContain(nodes, peer => peer.IpBlock is not null);
+        Assert.Contains(clients, peer => peer.IpBlock?.Cidr == "192.0.2.0/24");
+        Assert.All([UsersPod(made), BackupPod(made)], job => Assert.Contains(clients, peer =>
+            peer is { NamespaceSelector: null, PodSelector: { } pods } && pods.MatchLabels.All(job.Metadata.Labels.Contains)));
+    }
+
+    [ProgramFact("helm")]
+    public async Task Network_policy_should_be_optional()
+    {
+        var made = await RenderAsync("networkPolicy: { enabled: false }");
+
+        Assert.Empty(made.All.OfType<V1NetworkPolicy>());
+    }
+
+    [ProgramFact("helm")]
+    public async Task Partial_backup_should_fail_the_job_without_a_retry()
+    {
+        var made = await RenderAsync("backup: { enabled: true }");
+
+        var job = made.All.OfType<V1CronJob>().Single().Spec.JobTemplate.Spec;
+        var rule = Assert.Single(job.PodFailurePolicy.Rules);
+        Assert.Equal("FailJob", rule.Action);
+        Assert.Equal(7, Assert.Single(rule.OnExitCodes.Values));
+        Assert.DoesNotContain("--strict", job.Template.Spec.Containers[0].Args);
+    }
+
+    [ProgramFact("helm")]
     public async Task Size_data_center_and_seeds_should_become_node_settings()
     {
         var made = await RenderAsync("""

@@ -15,6 +15,13 @@ spec:
       # A hung run would block all later ones. The next run resumes a backup that was interrupted.
       activeDeadlineSeconds: 18000
       backoffLimit: 6
+      # Exit code 7 means a partial backup. Each retry would only add another one.
+      podFailurePolicy:
+        rules:
+          - action: FailJob
+            onExitCodes:
+              operator: In
+              values: [7]
       template:
         metadata:
           labels:
@@ -36,7 +43,7 @@ spec:
             - name: backup
               image: akkakv:latest
               imagePullPolicy: IfNotPresent
-              args: ["backup", "create", "$(BACKUP_TARGET)", "--keep", "28", "--strict"]
+              args: ["backup", "create", "$(BACKUP_TARGET)", "--keep", "28"]
               # AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_REGION, and AWS_ENDPOINT_URL for a service other than Amazon S3.
               envFrom:
                 - secretRef:
