@@ -65,7 +65,8 @@ internal static class StorageMeter
         Size("file.count", "{file}", "Open SSTable files.", stats => stats.Cache.OpenFiles);
         Count("file.opens", "{file}", "Times that an SSTable file was opened.", stats => stats.Cache.FileOpens);
         Meter.CreateObservableGauge(
-            FullName("read_only"), () => Observe(store => store.State.AcceptsCommits ? 0 : 1), "1", "1 if the store is read-only, else 0.");
+            FullName("read_only"), () => Observe(store => store.State.AcceptsCommits ? 0 : 1),
+            "{store}", "1 if the store is read-only, else 0.");
     }
 
     /// <summary>Returns the timestamp for <see cref="EndRead"/>. Reads skip the clock unless their durations are being collected.</summary>

@@ -25,13 +25,13 @@ internal static class IndexMonitor
     {
         meter.CreateObservableGauge(
             "akkakv.index.progress", () => Current(Local).Select(index => Measure(index.Progress, index.Name)),
-            "1", "Progress of this node's build, by index; 1 when it can serve queries");
+            "{fraction}", "Progress of this node's build, by index; 1 when it can serve queries");
         meter.CreateObservableGauge(
             "akkakv.index.size", () => Current(Local).Select(index => Measure(index.Bytes, index.Name)),
             "By", "Estimated size on this node, by index");
         meter.CreateObservableGauge(
             "akkakv.index.ready", () => Current(Describe).Select(index => Measure(index.IsReady ? 1 : 0, index.Name)),
-            "1", "1 if a read quorum of every partition has finished its build, by index");
+            "{index}", "1 if a read quorum of every partition has finished its build, by index");
 
         IReadOnlyList<T> Current<T>(Func<NodeParts, Ring, IReadOnlyList<T>> read) => node.Context.Ring is { } ring ? read(node, ring) : [];
     }

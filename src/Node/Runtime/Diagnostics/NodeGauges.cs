@@ -22,7 +22,7 @@ internal static class NodeGauges
             "{restore}", "1 while a restore is running, or was interrupted and has been neither repeated nor aborted");
         meter.CreateObservableGauge(
             "akkakv.key_index.progress", () => KeyIndexStatus.Of(parts.Disk.KeyIndexes).Progress,
-            "1", "Fraction of this node's rows that its key index covers; 1 when it can serve listings");
+            "{fraction}", "Fraction of this node's rows that its key index covers; 1 when it can serve listings");
         IndexMonitor.Show(meter, parts);
         ShowMemory(meter, parts.Disk, parts.Memory);
         ShowDisk(meter, parts);
@@ -49,7 +49,7 @@ internal static class NodeGauges
             "s", "Time in which background work ran, by class");
         meter.CreateObservableGauge(
             "akkakv.background.share", () => ByClass(scheduler.ShareOf),
-            "1", "Fraction of the time in which background work may run, by class");
+            "{fraction}", "Fraction of the time in which background work may run, by class");
 
         static IEnumerable<Measurement<double>> ByClass(Func<WorkClass, double> measure) => Enum.GetValues<WorkClass>().Select(work =>
             new Measurement<double>(measure(work), new KeyValuePair<string, object?>("class", work.ToString().ToLowerInvariant())));
@@ -80,7 +80,7 @@ internal static class NodeGauges
             "akkakv.lane.open",
             () => parts.Peers.States.Where(peer => IsMember(peer.Key))
                 .Select(peer => new Measurement<int>(peer.Value.IsOpen ? 1 : 0, Of(parts, "peer", peer.Key))),
-            "1", "1 if the lane to a member is open, by peer");
+            "{lane}", "1 if the lane to a member is open, by peer");
 
         bool IsMember(ReplicaId peer) => parts.Context.Ring?.MemberOf(peer) is not null;
     }
@@ -104,7 +104,8 @@ internal static class NodeGauges
     private static void ShowRing(Meter meter, NodeParts parts)
     {
         meter.CreateObservableGauge(
-            "akkakv.ring.epoch", () => parts.Context.Ring?.Document.Epoch ?? 0, "1", "This node's ring epoch; 0 if it has no ring");
+            "akkakv.ring.epoch", () => parts.Context.Ring?.Document.Epoch ?? 0,
+            "{epoch}", "This node's ring epoch; 0 if it has no ring");
         meter.CreateObservableGauge(
             "akkakv.ring.partitions_without_write_quorum", () => RingHealth.PartitionsWithoutWriteQuorum(parts),
             "{partition}", "Partitions with too few reachable, writable owners for the default write quorum");
@@ -179,7 +180,7 @@ internal static class NodeGauges
             "akkakv.disk.reserve", () => parts.Disk.Reserve.Bytes, "By", "The free space below which the node has no space for new data");
         meter.CreateObservableGauge(
             "akkakv.disk.read_only", () => parts.Disk.AcceptsWrites ? 0 : 1,
-            "1", "1 while the node rejects writes because it cannot write to its disk, otherwise 0");
+            "{node}", "1 while the node rejects writes because it cannot write to its disk, otherwise 0");
 
         Measurement<long>[] Measure(Func<(long Free, long Size), long> value) =>
             DiskSpace.Of(parts.Context.Settings.DataDirectory) is { } volume ? [new(value(volume))] : [];
@@ -197,7 +198,7 @@ internal static class NodeGauges
             "akkakv.space.reclaimable", () => Estimate()?.ReclaimableBytes ?? 0, "By", "Estimated SSTable bytes that compaction can free");
         meter.CreateObservableGauge(
             "akkakv.purge.suspended", () => parts.Context.Ring is { } ring && parts.Reclaim.Blockers.Current(ring) is not null ? 1 : 0,
-            "1", "1 while something blocks this node's purges, otherwise 0");
+            "{node}", "1 while something blocks this node's purges, otherwise 0");
 
         // A scrape does not wait for the disk. It reads the cached estimate and starts the next one.
         Storage.SpaceEstimate? Estimate()

@@ -10,9 +10,10 @@ internal static class ScalingGauges
         var status = parts.Autoscaler;
         meter.CreateObservableGauge(
             "akkakv.cpu.utilization", () => IfKnown(parts.Cpu.Cores / parts.CpuAllowance),
-            "1", "Busy fraction of the CPUs that the process may use, over 5 s");
+            "{fraction}", "Busy fraction of the CPUs that the process may use, over 5 s");
         meter.CreateObservableGauge(
-            "akkakv.loop.utilization", () => IfKnown(parts.Loops.Utilization), "1", "Busy fraction of the busiest event loop, over 5 s");
+            "akkakv.loop.utilization", () => IfKnown(parts.Loops.Utilization),
+            "{fraction}", "Busy fraction of the busiest event loop, over 5 s");
         meter.CreateObservableGauge(
             "akkakv.autoscale.state", () => States(status.Latest),
             "{state}", "1 for the autoscaler's current state and 0 for the others, by state");
@@ -25,7 +26,7 @@ internal static class ScalingGauges
             "akkakv.autoscale.move_time", () => IfKnown(status.Latest?.MoveSeconds), "s", "Estimated time to fill a new node");
         meter.CreateObservableGauge(
             "akkakv.autoscale.forecast", () => (status.Latest?.Signals ?? []).Select(each => Tagged(each.Forecast, "signal", each.Name)),
-            "1", "Expected value as a fraction of the high threshold, by signal; absent during a change");
+            "{fraction}", "Expected value as a fraction of the high threshold, by signal; absent during a change");
     }
 
     private static IEnumerable<Measurement<double>> States(AutoscalerInfo? latest) => latest is null

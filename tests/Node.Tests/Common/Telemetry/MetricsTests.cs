@@ -64,6 +64,9 @@ public sealed partial class MetricsTests(SharedCluster shared)
         foreach (var property in typeof(NodeMeters).GetProperties(BindingFlags.Public | BindingFlags.Instance)) property.GetValue(node.Parts.Context.Meters);
         _ = new RedisMeters(node.Parts.Context.Meters.Meter, () => 0, () => 0, new ByteBudget(MemoryAccount.Standalone(0)), new ByteBudget(MemoryAccount.Standalone(0)));
 
+        // OTLP receivers append _ratio to the name of a gauge with this unit, so the alerts would not find it.
+        Assert.DoesNotContain(published.Values, instrument => instrument.Unit == "1");
+
         // Each section of the page names the second parts of its instruments' names.
         ReferencePage.AssertCurrent("metrics.md", groups => ReferencePage.Table(
             ["Instrument", "Unit", "Type", "Meaning"],
