@@ -19,14 +19,14 @@ jobs:
     steps:
       - name: Install prerequisites
         run: apt-get update -qq && apt-get install -y -qq bzip2 ca-certificates curl git libicu72
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           # The upgrade tests build earlier releases from the history.
           fetch-depth: 0
-      - uses: actions/setup-dotnet@v5
+      - uses: actions/setup-dotnet@v6
         with:
           global-json-file: global.json
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       - name: Test

@@ -14,8 +14,8 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-dotnet@v5
+      - uses: actions/checkout@v7
+      - uses: actions/setup-dotnet@v6
         with:
           global-json-file: global.json
       - run: dotnet tool install --global pbm --allow-roll-forward
@@ -42,6 +42,6 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - run: docker build --file docker/Dockerfile --build-arg WITH_PETABRIDGE_CMD=true --tag akkakv .
       - run: docker run --rm --entrypoint ls akkakv /app | grep -F Petabridge.Cmd.Host.dll

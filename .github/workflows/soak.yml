@@ -21,7 +21,7 @@ jobs:
     outputs:
       names: ${{ steps.list.outputs.names }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - id: list
         run: echo "names=$(grep -oE '^[a-z-]+' .ci/soak-parts | jq -cRn '[inputs]')" >>"$GITHUB_OUTPUT"
 
@@ -40,23 +40,23 @@ jobs:
     steps:
       - name: Install prerequisites
         run: apt-get update -qq && apt-get install -y -qq bzip2 ca-certificates curl git libicu72
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           # The upgrade tests build earlier releases from the history.
           fetch-depth: 0
       - name: Check out the Redis compatibility suite
-        uses: actions/checkout@v5
+        uses: actions/checkout@v7
         with:
           repository: tair-opensource/resp-compatibility
           ref: ed92742275c71141e554230e68b108ea4a91b805
           path: artifacts/resp-compatibility
-      - uses: actions/setup-dotnet@v5
+      - uses: actions/setup-dotnet@v6
         with:
           global-json-file: global.json
       - uses: actions/setup-node@v6
         with:
           node-version: 26
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       - name: Soak
