@@ -169,6 +169,23 @@ public sealed class S3TargetTests
     private static HttpResponseMessage Reply(HttpStatusCode status, string body = "") =>
         new(status) { Content = new StringContent(body, Encoding.UTF8, "application/xml") };
 
+    [Fact]
+    public async Task Requests_for_objects_of_a_compatible_service_should_have_no_query()
+    {
+        List<string> queries = [];
+        using var target = Open(request =>
+        {
+            queries.Add(request.RequestUri!.Query);
+            return Reply(HttpStatusCode.OK, "");
+        });
+
+        await target.WriteAsync("data/a", "value"u8.ToArray(), default);
+        await target.ReadAsync("data/a", limitBytes: 100, default);
+        await target.DeleteAsync("data/a", default);
+
+        Assert.Equal(["", "", ""], queries);
+    }
+
     private S3Target Open(Func<HttpRequestMessage, HttpResponseMessage> respond) =>
         new(S3Address.Parse("s3://bucket/prod", _environment.GetValueOrDefault), TimeProvider.System, new ScriptedTransport(respond));
 

@@ -56,7 +56,8 @@ internal sealed class S3Target : IBackupTarget
             config.RegionEndpoint = RegionEndpoint.GetBySystemName(address.Region);
         }
 
-        _client = new AmazonS3Client(new DeferredCredentials(address.Credentials, time), config);
+        var credentials = new DeferredCredentials(address.Credentials, time);
+        _client = address.Endpoint is null ? new AmazonS3Client(credentials, config) : new CompatibleS3Client(credentials, config);
     }
 
     public string Location => _address.ToString();

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 using AkkaKv.Protocol;
@@ -63,13 +64,20 @@ internal static class RowJson
             return;
         }
 
-        // A line break would end a row of a listing or an event of a watch. In valid JSON, it can only be whitespace between tokens.
-        var line = value.ToArray().AsSpan();
-        line.Replace((byte)'\n', (byte)' ');
-        line.Replace((byte)'\r', (byte)' ');
         json.WritePropertyName("json");
-        json.WriteRawValue(line, skipInputValidation: true);
+        json.WriteRawValue(OnOneLine(value), skipInputValidation: true);
     }
+
+    /// <summary>
+    /// A line break would end a row of a listing or an event of a watch. In valid JSON, CR and LF occur only between tokens, and the
+    /// Unicode line breaks only in strings.
+    /// </summary>
+    private static string OnOneLine(ReadOnlySpan<byte> json) => Encoding.UTF8.GetString(json)
+        .Replace('\n', ' ')
+        .Replace('\r', ' ')
+        .Replace("\u0085", @"\u0085", StringComparison.Ordinal)
+        .Replace("\u2028", @"\u2028", StringComparison.Ordinal)
+        .Replace("\u2029", @"\u2029", StringComparison.Ordinal);
 
     /// <summary>The remaining TTL of a value in seconds, with millisecond precision.</summary>
     public static decimal SecondsOf(VersionedValue version) => (decimal)(version.TimeToLive?.TotalMilliseconds ?? 0) / 1000;

@@ -10,6 +10,7 @@ public sealed class ValueFormatTests(SharedCluster shared)
 
     [Theory]
     [InlineData("{\r\n  \"name\": \"a\\nb\"\n}\n")]
+    [InlineData("{\"a\u2028\":\"b\u0085c\\\\\u2029\"}")]
     [InlineData("[1, 9007199254740993]")]
     [InlineData("\"text\"")]
     [InlineData("null")]
@@ -21,7 +22,7 @@ public sealed class ValueFormatTests(SharedCluster shared)
         var listing = await shared.Http.GetAsync($"/kv?prefix={_key}&order=key&json=true");
         var multi = await shared.Http.PostAsync("/kv:get?json=true", $$"""{"keys":["{{_key}}"]}""");
 
-        var line = Assert.Single(listing.Text.Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries));
+        var line = Assert.Single(listing.Text.Split(['\r', '\n', '\u0085', '\u2028', '\u2029'], StringSplitOptions.RemoveEmptyEntries));
         Assert.All([read.Json, JsonElement.Parse(line), multi.Json.GetProperty("replies")[0]], row =>
         {
             Assert.True(JsonElement.DeepEquals(JsonElement.Parse(value), row.GetProperty("json")), row.ToString());
