@@ -189,9 +189,11 @@ internal sealed class FailoverRun
         {
             var selection = _user.Client.DataCenter!;
             if (selection.IsFailedOver && string.IsNullOrEmpty(selection.StayReason)) throw new SimulationFault($"{selection} has no reason.");
-            if (_sites.Now > limit) throw new SimulationFault($"{fault}: {selection}.");
+            if (_sites.Now > limit) throw new SimulationFault($"{fault}: {selection}. {DescribeHandoffs()}");
         }
     }
+
+    private string DescribeHandoffs() => string.Join("; ", Simulation.Members.Where(node => node.IsUp).Select(node => node.StateOfHandoff));
 
     private IProtocolMessage Alter(IProtocolMessage message) => (_bug, message) switch
     {
