@@ -27,6 +27,24 @@ public sealed class MergeableRuleScenarios
         }
     }
 
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void Increment_should_extend_the_expiry_only_until_the_upgrade_is_finalized(bool isStrong, bool isFinalized)
+    {
+        var ring = _cluster.Simulation.Ring.Document;
+        if (!isFinalized) _cluster.Simulation.Moves.Decide(Rings.Before(NodeFeature.Version060, ring) with { Epoch = ring.Epoch + 1 });
+        _cluster.SetRule(isStrong ? ConflictPolicy.Strong : ConflictPolicy.Siblings);
+
+        _cluster.Send<Updated>(new UpdateCounter(Key, 1) { TimeToLive = TimeSpan.FromMinutes(1) });
+        _cluster.Send<Updated>(new UpdateCounter(Key, 1) { TimeToLive = TimeSpan.FromHours(1) });
+
+        var remaining = _cluster.Send<Found>(new Get(Key)).Versions[0].TimeToLive;
+        Assert.Equal(isFinalized, remaining <= TimeSpan.FromMinutes(1));
+    }
+
     [Fact]
     public void Retry_should_not_count_again_after_the_key_has_become_ordinary()
     {

@@ -42,9 +42,6 @@ internal static class UpdateEndpoint
     {
         var request = new KvRequest(http.Request, Path);
         var update = await request.ReadUpdateAsync(node.Context.Settings.ValueBytesLimit).ConfigureAwait(false);
-        // During an upgrade, callers of the previous release must get its behavior instead of an error.
-        if (update.KeepsExpiry && node.Context.Ring is { } ring && !GatedFeature.InitialExpiry.IsEnabledIn(ring.Document))
-            update = update with { KeepsExpiry = false };
         var reply = await HttpDoor.AskAsync(http, update, update.Timeout).ConfigureAwait(false);
         if (reply.IsRemote) http.Response.Headers[Remote.Name] = "true";
         if (reply is not Updated updated)

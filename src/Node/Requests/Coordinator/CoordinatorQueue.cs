@@ -52,6 +52,7 @@ internal sealed class CoordinatorQueue : ICoordinatorPort
     /// <inheritdoc cref="Coordinator.Start"/>
     public void Add(ulong ticket, IProtocolMessage request, long deadline)
     {
+        if (request is MergeableUpdate { KeepsExpiry: true, TimeToLive: not null } expiring) request = WithEnabledExpiry(expiring);
         if (request is MergeableUpdate update && IsOrdinary(update) && _updates.TryHold(new(ticket, update, deadline))) return;
         var mayAddSibling = request is WriteRequest write && _coordinator.Ring is { } ring && MayAddSibling(write, ring);
         if ((mayAddSibling || _pacer.HasKeys) && request is ClientRequest single)
@@ -120,6 +121,12 @@ internal sealed class CoordinatorQueue : ICoordinatorPort
         var policy = ring.Conflicts.Of(key);
         return policy == ConflictPolicy.KeepConcurrent || (policy != ConflictPolicy.LastWriteWins && !write.Context.IsEmpty);
     }
+
+    /// <summary>Nodes of the previous release always extend the expiry, so all nodes do until the upgrade is finalized.</summary>
+    private MergeableUpdate WithEnabledExpiry(MergeableUpdate update) =>
+        _coordinator.Ring is { } ring && !GatedFeature.InitialExpiry.IsEnabledIn(ring.Document)
+            ? update with { KeepsExpiry = false }
+            : update;
 
     private bool IsOrdinary(ClientRequest request) => Ring?.Conflicts.IsStrong(request.Key.Span) == false;
 

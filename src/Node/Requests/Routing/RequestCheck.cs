@@ -61,8 +61,8 @@ internal static class RequestCheck
     /// <summary>Rejects a request that would store a format before the upgrade is finalized.</summary>
     public static RequestFailure? ValidateFormat(IProtocolMessage request, Ring ring)
     {
-        if (request is not MergeableUpdate update) return null;
-        var feature = update is { KeepsExpiry: true, TimeToLive: not null } ? GatedFeature.InitialExpiry : GatedFeature.MergeableValues;
+        if (request is not MergeableUpdate) return null;
+        var feature = GatedFeature.MergeableValues;
         return feature.IsEnabledIn(ring.Document) ? null : new BadRequest(feature.Refusal);
     }
 
