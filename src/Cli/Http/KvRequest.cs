@@ -100,15 +100,16 @@ internal sealed record KvRequest
     /// <summary>Changes a counter, set or map.</summary>
     public static KvRequest Update(
         ReadOnlySpan<byte> key, byte[] json, string? quorum, string? context, TimeSpan? timeToLive, bool extendsExpiry) => new()
-    {
-        Method = HttpMethod.Post,
-        Target = TargetOf("/kv:update", key, ("w", quorum), ("ttl", SecondsOf(timeToLive)), ("extend", extendsExpiry ? "true" : null)),
-        Body = json,
-        ContentType = "application/json",
-        WriteId = WriteIds.NextStamp(),
-        TakesTimeout = true,
-        Headers = context is null ? [] : [(HeaderNames.Context, context)],
-    };
+        {
+            Method = HttpMethod.Post,
+            Target = TargetOf(
+                "/kv:update", key, ("w", quorum), ("ttl", SecondsOf(timeToLive)), ("extend", extendsExpiry ? "true" : null)),
+            Body = json,
+            ContentType = "application/json",
+            WriteId = WriteIds.NextStamp(),
+            TakesTimeout = true,
+            Headers = context is null ? [] : [(HeaderNames.Context, context)],
+        };
 
     /// <summary>Reads parts of a Redis collection. The fields of a hash come with their sequence numbers, if the node can.</summary>
     public static KvRequest ReadElements(ReadOnlySpan<byte> key, string? cursor) => new()

@@ -90,7 +90,10 @@ public static class AkkaKvHosting
     /// <exception cref="NodeStartException">The data directory cannot be used.</exception>
     public static AkkaConfigurationBuilder WithAkkaKvNode(this AkkaConfigurationBuilder builder, Action<AkkaKvNodeOptions> configure)
     {
-        var services = NodeServices.Create(builder, SettingsOf(configure));
+        var registrations = new ServiceCollection();
+        AddNode(registrations, SettingsOf(configure));
+        var services = registrations.BuildServiceProvider();
+        NodeServices.Register(builder, services);
         var node = services.GetRequiredService<NodeParts>();
         builder.AddStartup((system, _) =>
         {

@@ -11,15 +11,7 @@ internal static class NodeServices
 {
     private static readonly ConditionalWeakTable<AkkaConfigurationBuilder, ServiceProvider> ByBuilder = [];
 
-    /// <summary>Creates the container, which the caller must dispose.</summary>
-    public static ServiceProvider Create(AkkaConfigurationBuilder builder, NodeSettings settings)
-    {
-        var services = new ServiceCollection();
-        AkkaKvHosting.AddNode(services, settings);
-        var provider = services.BuildServiceProvider();
-        ByBuilder.AddOrUpdate(builder, provider);
-        return provider;
-    }
+    public static void Register(AkkaConfigurationBuilder builder, ServiceProvider services) => ByBuilder.AddOrUpdate(builder, services);
 
     /// <summary>The node's own container; null if the node's services are in the host's.</summary>
     public static IServiceProvider? Of(IServiceProvider host)
