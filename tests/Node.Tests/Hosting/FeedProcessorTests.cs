@@ -105,7 +105,7 @@ public sealed class FeedProcessorTests
         await using var kv = Connect(cluster);
         var client = new LocklessClient(kv);
         var tokens = new ConcurrentDictionary<string, long>();
-        var options = new AkkaKvFeedOptions { Ranges = 1, LeaseDuration = TimeSpan.FromSeconds(2), ContinuesWithoutLock = continues };
+        var options = new AkkaKvFeedOptions { Ranges = 1, LeaseDuration = TimeSpan.FromSeconds(6), ContinuesWithoutLock = continues };
         await using var worker = new Worker(new AkkaKvFeedProcessor<int>(client, "copy", "item/", NoteAsync, options));
         await Eventually.HoldsAsync(async () => await ListingRangesAsync(cluster) == 0, "the range has a checkpoint");
 

@@ -38,7 +38,7 @@ public sealed class UpdateEndpointTests
 
         var id = new WriteIdSource().NextStamp();
         foreach (var attempt in new[] { id, id.AsRetry() })
-            Assert.Equal("-4", (await http.PostAsync($"/kv:update?key={prefix}counter&ttl=3600", AddOne, ("X-AkkaKv-Write-Id", $"{attempt}"))).Text);
+            Assert.Equal("-4", (await http.PostAsync($"/kv:update?key={prefix}counter&ttl=3600&extend=true", AddOne, ("X-AkkaKv-Write-Id", $"{attempt}"))).Text);
         var expiresAt = (await http.GetAsync($"/kv/{prefix}counter")).Header("X-AkkaKv-Expires-At");
         Assert.Equal("-3", (await http.PostAsync($"/kv:update?key={prefix}counter", AddOne)).Text);
         Assert.NotNull(expiresAt);
