@@ -50,6 +50,7 @@ public sealed class GoldenDirectoryTests
     [InlineData("6695e422")]
     [InlineData("c5c9e561")]
     [InlineData("cdd38ecf")]
+    [InlineData("64571955")]
     public async Task Node_should_serve_everything_in_the_directory(string commit)
     {
         using var directory = new TempDirectory();
@@ -188,6 +189,12 @@ public sealed class GoldenDirectoryTests
                 Assert.Equal("0.6.0", UpgradeLevel.Of(node.Running.Parts.Context.Ring!.Document)?.Version);
                 await CheckMergeableHistoryAsync(node, "flushed");
                 await CheckMergeableHistoryAsync(node, "logged");
+                break;
+            case "64571955":
+                var checkpoint = ConsumerCheckpoint.Decode(await kv.GetValueAsync<byte[]>(ConsumerKeys.CheckpointOf("copy", 0)));
+                Assert.Equal(new ConsumerCheckpoint("item/", Ranges: 1, Guid.Empty) { WaitingSince = 1_799_510_400 }, checkpoint);
+                Assert.True(CacheEntry.Decode(await kv.GetValueAsync<byte[]>("cache/session"))?.IsProvisional);
+                Assert.Equal("provisional"u8.ToArray(), await new ClusterCache(kv, "cache/", time: null).GetAsync("session"));
                 break;
             case "65b98f7":
                 // A restore of the prefix user/1 has succeeded since this one was interrupted.
