@@ -50,8 +50,10 @@ public sealed class AkkaKvTransaction
         T changed = default!;
         await _buffer.UpdateAsync(keyBytes, current =>
         {
-            changed = change(Decode<T>(current));
-            var put = WithValue(keyBytes, current, changed);
+            var value = Decode<T>(current);
+            var origins = current is null ? ItemOrigins.None : ItemOrigins.Of(_options.Serializer, value);
+            changed = change(value);
+            var put = WithValue(keyBytes, current, origins, changed);
             return timeToLive is null ? put : put with { TimeToLive = timeToLive, ExpiresAtUnixMilliseconds = null };
         }).ConfigureAwait(false);
         return changed;
@@ -81,9 +83,9 @@ public sealed class AkkaKvTransaction
     private T? Decode<T>(Put? value) =>
         value is null ? default : ValueCodec.Decode<T>(_options.Serializer, value.Key, value.Value.ToArray(), value.ContentType);
 
-    private Put WithValue<T>(ReadOnlyMemory<byte> key, Put? current, T value)
+    private Put WithValue<T>(ReadOnlyMemory<byte> key, Put? current, ItemOrigins origins, T value)
     {
-        var (bytes, contentType) = ValueUpdate.Encode(_options.Serializer, current, value);
+        var (bytes, contentType) = ValueUpdate.Encode(_options.Serializer, current, origins, value);
         if (current is null) return new Put(key, bytes.ToArray()) { ContentType = contentType };
         if (MergeableTypes.Of(current.ContentType) is { } type)
             return current with { Value = MergeableValues.Encode<T>(KeyText.Of(key), type, bytes) };

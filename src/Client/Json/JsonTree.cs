@@ -10,7 +10,7 @@ namespace AkkaKv.Protocol;
 /// <param name="Value">The value.</param>
 internal sealed record JsonMember(string Name, string StoredName, JsonTree Value);
 
-/// <summary>An immutable JSON value that keeps the notation of its numbers and strings, and the stored spelling of its names.</summary>
+/// <summary>A JSON value that keeps the notation of its numbers and strings, and the stored spelling of its names.</summary>
 internal sealed class JsonTree
 {
     private const int MaximumDepth = 1000;
@@ -31,6 +31,9 @@ internal sealed class JsonTree
     }
 
     public JsonValueKind Kind { get; }
+
+    /// <summary>The same number for the earlier and the later form of an item (<see cref="ItemOrigins"/>); null if unknown.</summary>
+    public int? Origin { get; set; }
 
     /// <summary>The members of an object, with distinct names; empty for other kinds.</summary>
     public IReadOnlyList<JsonMember> Members { get; }

@@ -34,6 +34,7 @@ internal sealed class LossyTypeConverter : JsonConverter<object>
     private static string? DescribeLoss(Type type)
     {
         if (type == typeof(StringBuilder)) return "loses its text as JSON. Use a string";
+        if (typeof(Stream).IsAssignableFrom(type)) return "loses its content as JSON. Use a byte array";
         if (ClientTypes.IsWrapper(type)) return "is a result of the client, and loses its content as JSON. Store its value";
         if (ClientTypes.IsTask(type)) return "loses its result as JSON. Await it";
         if (DerivesFrom(type, "Newtonsoft.Json.Linq.JToken")) return "loses its values as JSON. Use JsonNode.Parse(token.ToString())";

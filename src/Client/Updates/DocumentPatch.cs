@@ -82,13 +82,33 @@ internal static class DocumentPatch
         var beforeIndexes = ItemPairing.Pair(before.Items, after.Items, (old, index) =>
             storedIndexes[old] is not { } source || !IsReplaced(stored.Items[source], before.Items[old], after.Items[index]));
         return JsonTree.ArrayOf(after.Items.Select((item, index) => beforeIndexes[index] is { } old && storedIndexes[old] is { } source
-            ? Apply(stored.Items[source], before.Items[old], item, itemShape)
+            ? ApplyToItem(stored.Items[source], before.Items[old], item, itemShape)
             : item));
+    }
+
+    private static JsonTree ApplyToItem(JsonTree stored, JsonTree before, JsonTree after, JsonShape shape)
+    {
+        var isAmbiguous = MayBeAnotherItem(before, after) && !KnownPartOf(stored, shape).IsEquivalentTo(stored);
+        if (!isAmbiguous) return Apply(stored, before, after, shape);
+        throw new NotSupportedException(
+            $"A stored array item has members that {shape.Contract!.Type} lacks, and the update does not show whether it was edited or "
+            + "replaced. Nothing was changed. Give that type an Id or a [JsonExtensionData] property, or remove and add the items in two "
+            + "updates.");
+    }
+
+    /// <summary>True for another object that has neither an ID nor a string in common with the earlier one.</summary>
+    private static bool MayBeAnotherItem(JsonTree before, JsonTree after)
+    {
+        if (before.Origin is null || before.Origin == after.Origin) return false;
+        var names = before.Members.Where(member => !member.Value.IsDefault)
+            .Where(member => member.Value.Kind == JsonValueKind.String || ItemPairing.IsNamedLikeAnId(member.Name)).ToList();
+        return names.Count > 0 && !names.Exists(member => member.Value.IsEquivalentTo(after[member.Name]));
     }
 
     /// <summary>True for a new item, as opposed to an edited one: its ID differs, or its text and all other values do.</summary>
     private static bool IsReplaced(JsonTree stored, JsonTree before, JsonTree after)
     {
+        if (before.Origin is not null && after.Origin is not null) return before.Origin != after.Origin;
         var members = before.Members.Where(member => stored[member.Name] is not null && !member.Value.IsDefault).ToList();
         if (members.Find(member => member.Name.TrimStart('_').Equals("id", StringComparison.OrdinalIgnoreCase)) is { } id)
             return !id.Value.IsEquivalentTo(after[id.Name]);

@@ -8,7 +8,9 @@ namespace AkkaKv.Protocol;
 /// keep, which is the usual case. Any other is patched, and the result must read back as the new value.
 /// </remarks>
 /// <param name="serializer">A serializer that writes JSON.</param>
-internal sealed class DocumentUpdate<T>(AkkaKvSerializer serializer)
+/// <param name="newValue">The function's result.</param>
+/// <param name="origins">The items of its argument.</param>
+internal sealed class DocumentUpdate<T>(AkkaKvSerializer serializer, T newValue, ItemOrigins origins)
 {
     private readonly JsonValueSerializer? _builtIn = serializer as JsonValueSerializer;
 
@@ -37,6 +39,12 @@ internal sealed class DocumentUpdate<T>(AkkaKvSerializer serializer)
 
     private JsonTree Patch(JsonTree stored, JsonTree? before, JsonTree after, ReadOnlyMemory<byte> updated)
     {
+        if (origins != ItemOrigins.None && before is not null)
+        {
+            var oldValue = serializer.Deserialize<T>(stored.ToUtf8().Span);
+            origins.Mark(ItemWalk.ItemsOf(oldValue, Shape, before), ItemWalk.ItemsOf(newValue, Shape, after));
+        }
+
         var patched = DocumentPatch.Apply(stored, before, after, Shape);
         if (ReadsBack(patched, after, updated)) return patched;
 

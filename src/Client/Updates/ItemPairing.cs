@@ -4,8 +4,8 @@ namespace AkkaKv.Protocol;
 
 /// <summary>Finds the earlier form of each item of an array, so that its unknown members follow it.</summary>
 /// <remarks>
-/// JSON items have no identity, so the strongest evidence is used first: an equal item, an equal key, and then the place between the items
-/// that are already paired. The work is linear in the size of the arrays.
+/// The strongest evidence is used first: a known origin, an equal item, an equal key, and then the place between the items that are already
+/// paired. The work is linear in the size of the arrays.
 /// </remarks>
 internal sealed class ItemPairing
 {
@@ -34,6 +34,7 @@ internal sealed class ItemPairing
     public static int?[] Pair(IReadOnlyList<JsonTree> sources, IReadOnlyList<JsonTree> targets, Func<int, int, bool> canPair)
     {
         var pairing = new ItemPairing(sources, targets, canPair);
+        pairing.PairByOrigin();
         pairing.PairUnmovedItems();
         pairing.PairBy(item => item);
         if (pairing.FindKey() is { } key) pairing.PairBy(item => item[key]);
@@ -51,6 +52,16 @@ internal sealed class ItemPairing
             JsonValueKind.Array => source.Items.Zip(target.Items, Similarity).Sum(),
             _ => !source.IsDefault && source.IsEquivalentTo(target) ? 1 : 0,
         };
+    }
+
+    private void PairByOrigin()
+    {
+        var sources = Enumerable.Range(0, _sources.Count).ToLookup(source => _sources[source].Origin);
+        for (var target = 0; target < _targets.Count; target++)
+        {
+            if (_targets[target].Origin is not { } origin) continue;
+            foreach (var source in sources[origin]) TryPair(source, target);
+        }
     }
 
     /// <summary>Only their positions tell equal items apart.</summary>
@@ -106,7 +117,7 @@ internal sealed class ItemPairing
         return isUnique ? matches.Count : 0;
     }
 
-    private static bool IsNamedLikeAnId(string name) => name == "id" || name.EndsWith("_id", StringComparison.Ordinal)
+    public static bool IsNamedLikeAnId(string name) => name == "id" || name.EndsWith("_id", StringComparison.Ordinal)
         || name.EndsWith("Id", StringComparison.Ordinal) || name.EndsWith("ID", StringComparison.Ordinal);
 
     /// <summary>Pairs the remaining items that follow the same paired item.</summary>

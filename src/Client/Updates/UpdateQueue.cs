@@ -50,6 +50,7 @@ internal sealed class UpdateQueue(IAkkaKvClient client)
             cancellationToken.ThrowIfCancellationRequested();
             var current = Decode(read, previous);
             var value = Merge(current);
+            var origins = current is null ? ItemOrigins.None : ItemOrigins.Of(serializer, value);
             result = decide(value, new AkkaKvUpdate<T>(current is not null, value))
                 ?? throw new InvalidOperationException("The update function returned null. Return the result of Put, Delete or Abort.");
             if (result.Action == AkkaKvUpdateAction.Abort)
@@ -64,7 +65,7 @@ internal sealed class UpdateQueue(IAkkaKvClient client)
             if (previous is null) MergeableValues.RejectReplacement(key, read);
             var (bytes, contentType) = current is null
                 ? ValueCodec.Encode(serializer, result.Value)
-                : ValueUpdate.Encode(serializer, current, value, result.Value!);
+                : ValueUpdate.Encode(serializer, current, value, origins, result.Value!);
             return RequestBuilder.Put(client, keyBytes, bytes, options) with { ContentType = contentType };
         }
 

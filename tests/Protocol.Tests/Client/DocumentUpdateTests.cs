@@ -71,12 +71,46 @@ public sealed partial class DocumentUpdateTests
         await AssertUpdateAsync<List<Line>>(Lines, $"[{Tea},{jam}]", lines => [lines[0], new("jam", 1)]);
         await AssertUpdateAsync<List<Line>>(
             Lines, "[{'sku':'milk','count':1,'cold':true},{'sku':'tea','count':2,'wrap':'red'}]", _ => [new("milk", 1), new("tea", 2)]);
-        await AssertUpdateAsync<List<Line>>(
-            Lines, $"[{Tea},{jam},{{'sku':'cream','count':2,'cold':true}}]", lines => [lines[0], new("jam", 1), lines[1] with { Sku = "cream" }]);
         await AssertUpdateAsync<Item[]>("[{'id':1,'name':'a','x':1}]", "[{'id':2,'name':'a'}]", _ => [new(2, "a")]);
         await AssertUpdateAsync<Point[]>("[{'x':1,'y':2,'z':3}]", "[{'x':5,'y':6,'z':3}]", _ => [new(5, 6)]);
         await AssertUpdateAsync<Point[]>(
             "[{'x':1,'z':1},{'x':1,'z':2}]", "[{'x':2,'z':1},{'x':1,'z':2}]", points => [points[0] with { X = 2 }, points[1]]);
+    }
+
+    [Fact]
+    public async Task Similar_items_should_be_told_apart_by_identity()
+    {
+        await AssertUpdateAsync<List<Line>>(
+            "[{'sku':'a','count':1,'size':'S'},{'sku':'a','count':2,'size':'XL'}]",
+            "[{'sku':'a','count':2,'size':'S'},{'sku':'a','count':3,'size':'XL'}]",
+            lines => [.. lines.Select(line => line with { Count = line.Count + 1 })]);
+        await AssertUpdateAsync<Order>(
+            "{'lines':[{'sku':'a','count':1,'size':'S'},{'sku':'a','count':1,'size':'XL'}]}",
+            "{'lines':[{'sku':'a','count':1,'size':'XL'}]}",
+            order =>
+            {
+                order.Lines!.RemoveAt(0);
+                return order;
+            });
+        await AssertUpdateAsync<Person[]>("[{'name':'a','title':'b','x':1}]", "[{'name':'c','title':'d','x':1}]", people =>
+        {
+            people[0].Name = "c";
+            people[0].Title = "d";
+            return people;
+        });
+    }
+
+    [Fact]
+    public async Task Item_that_may_be_edited_or_replaced_should_be_rejected_only_if_it_has_unknown_members()
+    {
+        await AssertUpdateAsync<List<Line>>("[{'sku':'tea','count':1}]", "[{'sku':'jam','count':1}]", _ => [new("jam", 1)]);
+        await using var kv = new InMemoryAkkaKv();
+        await kv.PutAsync("lines", Json(Lines));
+
+        var error = await Assert.ThrowsAsync<NotSupportedException>(() => kv.UpdateAsync<List<Line>>("lines", lines => [lines![0], new("jam", 2)]));
+
+        Assert.Contains("edited or replaced", error.Message, StringComparison.Ordinal);
+        Assert.Equal(Json(Lines), await kv.GetValueAsync<string>("lines"));
     }
 
     [Fact]
