@@ -28,9 +28,16 @@ public static class AkkaKvMergeableExtensions
         /// <param name="by">The amount to add; may be negative.</param>
         /// <param name="timeToLive">How long a new counter lives. An existing counter keeps its expiry.</param>
         /// <param name="cancellationToken">Stops the wait, not the request.</param>
+        /// <returns>The sum. Unlike that of <c>AddAsync</c>, it may include or lack concurrent additions.</returns>
         /// <exception cref="AkkaKvRequestException">Nothing was added, or the outcome is unknown.</exception>
-        public Task IncrementAsync(string key, long by, TimeSpan timeToLive, CancellationToken cancellationToken = default) =>
-            client.IncrementAsync(key, by, new AkkaKvWriteOptions { TimeToLive = timeToLive }, cancellationToken);
+        public async Task<long> IncrementAsync(string key, long by, TimeSpan timeToLive, CancellationToken cancellationToken = default)
+        {
+            var update = new UpdateCounter(KeyText.ToBytes(key), by) { TimeToLive = timeToLive };
+            var updated = (Updated)await RequestBuilder.SendAsync(client, update, cancellationToken).ConfigureAwait(false);
+
+            // The retry of an addition whose counter has since expired or been deleted finds no value.
+            return updated.Value.IsEmpty ? by : MergeableValues.Sum(key, updated.Value.Span);
+        }
 
         /// <summary>Returns the value of a counter or any stored integer; 0 if the key has no value.</summary>
         /// <exception cref="AkkaKvRequestException">The key could not be read, or does not hold an integer.</exception>

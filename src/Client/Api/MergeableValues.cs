@@ -25,11 +25,15 @@ internal static class MergeableValues
         if (NumberText.Parse(value.Value.Span) is { } number) return number;
         if (value.ContentType != MergeableContentTypes.Counter || !MergeableJson.TryParseNumber(value.Value.Span, out _))
             throw Mismatch(key, value, MergeableType.Counter);
-        throw new AkkaKvException(new UnfitValue(UnfitValueReason.Overflow), key)
+        return Sum(key, value.Value.Span);
+    }
+
+    /// <summary>Parses the JSON of a counter.</summary>
+    public static long Sum(string key, ReadOnlySpan<byte> json) =>
+        NumberText.Parse(json) ?? throw new AkkaKvException(new UnfitValue(UnfitValueReason.Overflow), key)
         {
             Detail = "Concurrent additions have taken the counter beyond 64 bits. Read it with GetValueAsync<decimal>.",
         };
-    }
 
     public static SortedSet<string> Set(string key, ClientReply read)
     {

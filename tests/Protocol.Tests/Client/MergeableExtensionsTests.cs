@@ -84,6 +84,22 @@ public sealed class MergeableExtensionsTests
     }
 
     [Fact]
+    public async Task Increment_with_a_ttl_should_return_the_sum_of_its_window()
+    {
+        var time = new FakeTimeProvider();
+        await using var kv = new InMemoryAkkaKv(new AkkaKvOptions { TimeProvider = time });
+        List<long> sums = [];
+
+        for (var call = 0; call < 3; call++)
+        {
+            sums.Add(await kv.IncrementAsync("requests", 1, TimeSpan.FromSeconds(10)));
+            time.Advance(TimeSpan.FromSeconds(6));
+        }
+
+        Assert.Equal([1, 2, 1], sums);
+    }
+
+    [Fact]
     public async Task Options_should_reach_the_request()
     {
         await using var store = new InMemoryAkkaKv();
