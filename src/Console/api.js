@@ -174,7 +174,7 @@ export async function write(key, value, { context, ifMatch, contentType, ttl }) 
 /** Changes a counter, set or map. The body is JSON text. */
 export function update(key, body, { context, ttl }) {
   const headers = { 'Content-Type': 'application/json', ...context && { 'X-AkkaKv-Context': context } };
-  return send('POST', 'kv:update', { query: { key: encoded(key), ttl }, headers, body });
+  return send('POST', 'kv:update', { query: { key: encoded(key), ttl, extend: true }, headers, body });
 }
 
 export const remove = (key, { context }) =>

@@ -75,7 +75,7 @@ public sealed class MergeableRecordTests(DivergedCluster diverged) : IClassFixtu
         var updated = await RowsAsync(Cluster, prefix);
         await WatchUntilAsync(() => updated.All(row => watched.GetValueOrDefault(row.Key) == row.Value));
 
-        await UpdateAsync(Cluster, 0, prefix + "counter", "--add", "1", "--ttl", "1ms", "-w", "all");
+        await UpdateAsync(Cluster, 0, prefix + "counter", "--add", "1", "--ttl", "1ms", "--extend", "-w", "all");
         await WatchUntilAsync(() => !watched.ContainsKey(prefix + "counter"));
         await Eventually.HoldsAsync(Limit, async () => await Cluster.Client.SendAsync(new Get(prefix + "counter")) is NotFound, "the counter expires");
         Assert.Equal("2", await UpdateAsync(Cluster, 0, prefix + "counter", "--add", "2"));
