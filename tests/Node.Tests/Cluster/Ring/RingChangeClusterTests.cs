@@ -158,7 +158,7 @@ public sealed class RingChangeClusterTests
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await cluster.Http.PutAsync("/kv/k1?value=x")).Status);
         Assert.Equal(HttpStatusCode.Conflict, (await cluster.Http.PostAsync("/cluster/recover?lost=n9", "")).Status);
         Assert.Equal(HttpStatusCode.OK, (await cluster.Http.PostAsync("/cluster/recover?lost=n2,n3", "")).Status);
-        await cluster.Http.PutUntilWrittenAsync("/kv/k1", "value1");
+        await cluster.Http.PutUntilWrittenAsync("/kv/recovered", "value");
         Assert.Contains("1 of 3 replicas", Assert.Single(await FindingsAsync(cluster[0])), StringComparison.Ordinal);
 
         await JoinAsync(cluster, 3, "join?node=n4");
