@@ -161,6 +161,9 @@ public sealed class RingChangeClusterTests
         await cluster.Http.PutUntilWrittenAsync("/kv/recovered", "value");
         Assert.Contains("1 of 3 replicas", Assert.Single(await FindingsAsync(cluster[0])), StringComparison.Ordinal);
 
+        await Eventually.HoldsAsync(
+            async () => (await cluster.Http.GetAsync("/cluster/moves")).Json.GetProperty("state").GetString()!.StartsWith("done", StringComparison.Ordinal),
+            "the recovery has ended");
         await JoinAsync(cluster, 3, "join?node=n4");
         await JoinAsync(cluster, 4, "join?node=n5");
         await AtRestAsync(cluster, 0, 3, 4);
