@@ -58,7 +58,7 @@ internal static class AdminQuery
     {
         var (error, message) = response.Error;
         return response.NeedsToken
-            ? new CliException(ExitCode.Failed, message, $"Pass the token with --token or {Access.TokenVariable}.", error)
+            ? new CliException(ExitCode.Failed, message, $"Pass the token with --token-file, --token or {Access.TokenVariable}.", error)
             : response.ToException();
     }
 }

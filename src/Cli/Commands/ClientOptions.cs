@@ -33,6 +33,12 @@ internal sealed class ClientOptions
         HelpName = "TOKEN",
     };
 
+    private readonly Option<string?> _tokenFile = new("--token-file")
+    {
+        Description = $"File with the token, such as admin-token in a node's data directory [default: ${Access.TokenFileVariable}]",
+        HelpName = "FILE",
+    };
+
     private readonly Option<string?> _authorities = new("--ca")
     {
         Description = $"CA certificates for HTTPS, PEM or DER [default: ${Access.AuthoritiesVariable}, or the system trust store]",
@@ -62,11 +68,15 @@ internal sealed class ClientOptions
         command.Add(_clusterId);
         command.Add(_timeout);
         command.Add(_token);
+        command.Add(_tokenFile);
         command.Add(_authorities);
         command.Add(_certificate);
         command.Add(_certificateKey);
         command.Add(_json);
     }
+
+    /// <summary>False for a command that sends no token, and must work while a node's token file does not exist.</summary>
+    public bool UsesToken { get; init; } = true;
 
     public bool IsJson(ParseResult parsed) => parsed.GetValue(_json);
 
@@ -83,6 +93,16 @@ internal sealed class ClientOptions
 
         using var json = JsonDocument.Parse(response.Body);
         terminal.WriteJsonLine(json.WriteTo);
+    }
+
+    /// <summary>Waits, up to the command's timeout, for a node that is starting to write the token file.</summary>
+    public async Task WaitForTokenFileAsync(ParseResult parsed, Terminal terminal, CancellationToken cancellationToken)
+    {
+        if (TokenFileOf(parsed, terminal) is not { Length: > 0 } file || File.Exists(file)) return;
+        if (!IsJson(parsed)) terminal.Warn($"Waiting for {file}, which does not exist yet or belongs to another user.");
+        var started = terminal.Time.GetTimestamp();
+        while (!File.Exists(file) && terminal.Time.GetElapsedTime(started) < TimeoutOf(parsed))
+            await Task.Delay(TimeSpan.FromMilliseconds(200), terminal.Time, cancellationToken);
     }
 
     public KvClient Connect(ParseResult parsed, Terminal terminal) => Connect(parsed, terminal, AccessOf(parsed, terminal));
@@ -128,7 +148,7 @@ internal sealed class ClientOptions
 
     private Access AccessOf(ParseResult parsed, Terminal terminal) => new()
     {
-        Token = Access.ReadToken(parsed.GetValue(_token) ?? terminal.Environment(Access.TokenVariable) ?? ""),
+        Token = UsesToken ? Access.ReadToken(TokenOf(parsed, terminal)) : "",
         ClusterId = ClusterIdOf(parsed, terminal),
         Login = UserLogin.Read(terminal),
         Authorities = AuthoritiesOf(parsed, terminal),
@@ -136,6 +156,25 @@ internal sealed class ClientOptions
             parsed.GetValue(_certificate) ?? terminal.Environment(Access.CertificateVariable) ?? "",
             parsed.GetValue(_certificateKey) ?? terminal.Environment(Access.KeyVariable) ?? ""),
     };
+
+    private string TokenOf(ParseResult parsed, Terminal terminal)
+    {
+        if (TokenFileOf(parsed, terminal) is not { } file)
+            return parsed.GetValue(_token) ?? terminal.Environment(Access.TokenVariable) ?? "";
+        return File.Exists(file) ? PasswordInput.FromFile(file, "token") : throw CliException.Usage(
+            $"The token file '{file}' does not exist, or its directory belongs to another user.",
+            "A node deletes its own token once the cluster has an administrator. In that case, log in instead.");
+    }
+
+    /// <summary>An option takes precedence over a variable, and of the variables, the token itself does.</summary>
+    private string? TokenFileOf(ParseResult parsed, Terminal terminal)
+    {
+        var hasToken = parsed.GetValue(_token) is not null;
+        if (parsed.GetValue(_tokenFile) is { } file)
+            return hasToken ? throw CliException.Usage("--token and --token-file exclude each other.", "Omit one of them.") : file;
+        if (hasToken || terminal.Environment(Access.TokenVariable) is { Length: > 0 }) return null;
+        return terminal.Environment(Access.TokenFileVariable) is { Length: > 0 } variable ? variable : null;
+    }
 
     /// <summary>An empty option often comes from an unset variable, so it does not turn the check off.</summary>
     private Guid? ClusterIdOf(ParseResult parsed, Terminal terminal)

@@ -31,7 +31,7 @@ internal static class ConfigCommand
             if (parsed.GetValue(file) is null && parsed.GetValue(overrides) is { Length: > 0 })
                 throw CliException.Usage("--set requires --config.", "Add --config FILE, or omit --set to query a running node.");
             var response = parsed.GetValue(file) is { } path
-                ? OfFile(path, parsed.GetValue(overrides), terminal)
+                ? OfFile(path, parsed.GetValue(overrides), terminal, client.IsJson(parsed))
                 : await OfNodeAsync(parsed, client, terminal, cancellationToken);
             var keyPrefix = parsed.GetValue(prefix) ?? "";
             var wanted = response.Settings.Where(setting => setting.Key.StartsWith(keyPrefix, StringComparison.Ordinal)).ToList();
@@ -45,11 +45,19 @@ internal static class ConfigCommand
         return command;
     }
 
-    private static ConfigResponse OfFile(string path, string[]? overrides, Terminal terminal)
+    private static ConfigResponse OfFile(string path, string[]? overrides, Terminal terminal, bool isJson)
     {
         if (!File.Exists(path))
             throw new CliException(ExitCode.Usage, $"File not found: {path}.", error: "NoFile");
         var settings = NodeSettings.FromFile(path, overrides, terminal.Variables);
+        var hasCluster = AkkaKvNode.CheckAgainstStoredRing(settings);
+        if (!hasCluster && settings.Security.RequiresLogin && !isJson)
+        {
+            terminal.Error.WriteLine(
+                $"Note: This node requires logins, and no cluster was found in {settings.DataDirectory}. In an existing cluster that "
+                + "does not enforce access control, it starts only with akkakv.security.allow-anonymous = on.");
+        }
+
         return new ConfigResponse
         {
             Node = settings.Name,

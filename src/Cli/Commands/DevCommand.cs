@@ -122,6 +122,13 @@ internal static class DevCommand
         var settings = NodeSettings.FromFile(plan.Nodes[0].ConfigPath, environment: hasOwnProcesses ? terminal.Variables : null);
         if (settings.Security.Http is not null)
             throw CliException.Usage("`dev` does not support akkakv.http.tls.", "To try HTTPS, start each node with `akkakv node`.");
+        if (settings.Security is { IsExposed: true, AdminToken: "" })
+        {
+            throw CliException.Usage(
+                "`dev` needs an admin token, because these settings let other machines reach its nodes.",
+                "Add --set akkakv.http.admin-token=TOKEN, with at least 16 characters.");
+        }
+
         if (settings.Redis?.Port != plan.Redis.PortOf(plan.Nodes[0]))
             throw CliException.Usage("`dev` sets akkakv.redis.port, because each node needs its own.", $"Use {DevRedis.Option} instead.");
         await using var cluster = new DevCluster(

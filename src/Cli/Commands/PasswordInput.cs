@@ -23,17 +23,19 @@ internal static class PasswordInput
         return password == repeated ? password : throw CliException.Usage("The passwords do not match.");
     }
 
-    /// <exception cref="CliException">The file cannot be read or does not contain a password.</exception>
-    public static string FromFile(string path)
+    /// <param name="path">The file.</param>
+    /// <param name="kind">What errors call the secret.</param>
+    /// <exception cref="CliException">The file cannot be read or does not contain a secret.</exception>
+    public static string FromFile(string path, string kind = "password")
     {
         try
         {
             using var file = File.OpenRead(path);
-            return Read(file, path);
+            return Read(file, path, kind);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            throw CliException.Usage($"The password file cannot be read: {error.Message}");
+            throw CliException.Usage($"The {kind} file cannot be read: {error.Message}");
         }
     }
 
@@ -45,11 +47,11 @@ internal static class PasswordInput
     /// <summary>Drops the byte order mark and the final line break that editors add. Spaces are part of the password.</summary>
     private static string Trimmed(string text) => text.TrimStart('\uFEFF').TrimEnd('\r', '\n');
 
-    private static string Read(Stream source, string name)
+    private static string Read(Stream source, string name, string kind = "password")
     {
         var buffer = new byte[LimitBytes + 1];
         var bytes = buffer.AsSpan(0, source.ReadAtLeast(buffer, buffer.Length, throwOnEndOfStream: false));
-        if (bytes.Length > LimitBytes) throw CliException.Usage($"The password in {name} is too long.");
+        if (bytes.Length > LimitBytes) throw CliException.Usage($"The {kind} in {name} is too long.");
         // Windows PowerShell saves redirected output as UTF-16 with a byte order mark.
         Encoding encoding = bytes is [0xFF, 0xFE, ..] or [0xFE, 0xFF, ..]
             ? new UnicodeEncoding(bigEndian: bytes[0] == 0xFE, byteOrderMark: false, throwOnInvalidBytes: true)
@@ -61,11 +63,11 @@ internal static class PasswordInput
         }
         catch (DecoderFallbackException)
         {
-            throw CliException.Usage($"The password in {name} is not valid {(encoding is UTF8Encoding ? "UTF-8" : "UTF-16")}.");
+            throw CliException.Usage($"The {kind} in {name} is not valid {(encoding is UTF8Encoding ? "UTF-8" : "UTF-16")}.");
         }
 
         return Trimmed(text) is { Length: > 0 } password
             ? password
-            : throw CliException.Usage($"There is no password in {name}.");
+            : throw CliException.Usage($"There is no {kind} in {name}.");
     }
 }

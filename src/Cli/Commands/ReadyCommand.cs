@@ -8,7 +8,7 @@ internal static class ReadyCommand
     public static Command Create(Terminal terminal)
     {
         var command = new Command("ready", "Check whether a node is ready. Exits with 0 if it is, and prints the reason if it is not.");
-        var client = new ClientOptions(command, TimeSpan.FromSeconds(2), "How long to wait for each server");
+        var client = new ClientOptions(command, TimeSpan.FromSeconds(2), "How long to wait for each server") { UsesToken = false };
         command.SetAction(async (parsed, cancellationToken) =>
         {
             using var connection = client.Connect(parsed, terminal);

@@ -38,7 +38,7 @@ internal static class UserCommand
     {
         var name = NameArgument();
         var command = new Command(
-            "init", "Add the first administrator. This enforces access control, so clients that do not log in are then rejected.")
+            "init", "Add the first administrator, and enforce access control if the cluster does not yet.")
         {
             name,
         };
@@ -46,6 +46,7 @@ internal static class UserCommand
         var client = new ClientOptions(command, TimeSpan.FromSeconds(60), "How long to wait for the cluster to form");
         command.SetAction(async (parsed, cancellationToken) =>
         {
+            await client.WaitForTokenFileAsync(parsed, terminal, cancellationToken);
             using var connection = client.Connect(parsed, terminal);
             var user = parsed.GetRequiredValue(name);
             var target = $"users:init?name={Encode(user)}{(password.IsOmitted(parsed) ? "&requireCertificate=true" : "")}";

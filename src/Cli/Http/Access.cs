@@ -11,6 +11,7 @@ namespace AkkaKv.Cli;
 internal sealed record Access
 {
     public const string TokenVariable = "AKKAKV_ADMIN_TOKEN";
+    public const string TokenFileVariable = "AKKAKV_ADMIN_TOKEN_FILE";
     public const string AuthoritiesVariable = "AKKAKV_CA";
     public const string CertificateVariable = "AKKAKV_CLIENT_CERT";
     public const string KeyVariable = "AKKAKV_CLIENT_KEY";
@@ -39,7 +40,7 @@ internal sealed record Access
         ? token
         : throw CliException.Usage(
             "The admin token is invalid: it contains a space, a control character or a non-ASCII character.",
-            $"Check the value of --token or {TokenVariable}.");
+            $"Check the value of --token or {TokenVariable}, or the token file.");
 
     /// <param name="file">A PEM or DER file.</param>
     /// <param name="warn">Receives a warning if only a part of the file is readable.</param>

@@ -98,5 +98,8 @@ internal sealed record AccessPolicy(AccessMode Mode, ImmutableArray<AccessUser> 
 
     public bool IsEmpty => Mode == AccessMode.Off && Users.IsEmpty && Revocations.IsEmpty;
 
+    /// <summary>True if every client must log in, and a user can administer the cluster.</summary>
+    public bool IsEnforcedWithAdmin => Mode == AccessMode.Enforced && Users.Any(user => user.IsClusterAdmin);
+
     public AccessUser? Find(string name) => Users.FirstOrDefault(user => user.Name == name);
 }

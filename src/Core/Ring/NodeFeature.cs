@@ -143,6 +143,12 @@ public enum NodeFeature
     ChangeLogs = 51,
 
     /// <summary>
+    /// The node's settings let it use only rings that enforce access control. No ring lists this feature, and no other ring is proposed
+    /// while a member reports it.
+    /// </summary>
+    RequiresLogin = 52,
+
+    /// <summary>
     /// The stored formats of version 0.3.0. The ring requires this feature once the upgrade is finalized. Values from 100 are reserved for
     /// such levels.
     /// </summary>

@@ -81,6 +81,7 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         _path = path;
         StartupLog.LogRecovery(_disk, _log);
         StartupLog.LogSettings(_node.Settings, parts.Traffic.LoopCount, _disk.Memory, _log);
+        StartupLog.LogToken(parts.GeneratedToken, _node.Settings, _log);
         _receivers = Start(router);
         Receive<RingChanged>(OnRing);
     }

@@ -74,6 +74,16 @@ public sealed class AkkaKvNode : IAsyncDisposable
     /// <summary>Completes when the node has stopped. Faults with <see cref="NodeStartException"/> if the node was forced to stop.</summary>
     public Task WhenStopped { get; }
 
+    /// <summary>Checks that settings suit the cluster in their data directory, which a running node may have open.</summary>
+    /// <returns>False if the directory has no ring yet, or this user cannot read it.</returns>
+    /// <exception cref="NodeStartException">A node would not start with these settings.</exception>
+    public static bool CheckAgainstStoredRing(NodeSettings settings)
+    {
+        if (DataDirectory.PeekRing(Storage.LocalFileSystem.Instance, settings.DataDirectory) is not { } ring) return false;
+        if (NodeFeatures.Obstacle(ring, settings.Security) is not { } obstacle) return true;
+        throw new NodeStartException($"The node would not start with these settings. {obstacle}");
+    }
+
     /// <summary>
     /// Opens the data directory and starts the listeners. The cluster may still be forming its first ring when this method returns; see
     /// <see cref="WhenServing"/>.

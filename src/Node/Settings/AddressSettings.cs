@@ -12,6 +12,9 @@ internal sealed record AddressSettings(
     int LanePort,
     int PublicLanePort)
 {
+    /// <summary>A loopback listener with another public host is not local, because a proxy or a tunnel leads to it.</summary>
+    public bool IsAkkaPortLocal => HostText.IsLoopback(RemoteHost) && HostText.IsLoopback(PublicHost);
+
     public static AddressSettings Read(SettingsReader read)
     {
         var remoteHost = read.Host("akkakv.remote.host");

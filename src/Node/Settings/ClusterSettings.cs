@@ -92,7 +92,7 @@ public sealed record ClusterSettings
             IsDevelopment = read.Switch("akkakv.cluster.development"),
             ReplaceAfter = ReadReplaceAfter(read),
             StartsFinalized = read.Switch("akkakv.cluster.start-finalized"),
-            StartsEnforced = ReadStartsEnforced(read),
+            StartsEnforced = read.Switch("akkakv.cluster.start-enforced"),
         };
         if (!BitOperations.IsPow2(settings.Partitions))
             read.Fail(PartitionsKey, $"is {settings.Partitions}; it must be a power of two");
@@ -112,16 +112,6 @@ public sealed record ClusterSettings
         const string Key = "akkakv.cluster.replace-after";
         if (read.Text(Key).ToLowerInvariant() is "off" or "false") return null;
         return read.Duration(Key, TimeSpan.FromSeconds(5), TimeSpan.FromDays(30));
-    }
-
-    private static bool ReadStartsEnforced(SettingsReader read)
-    {
-        const string Key = "akkakv.cluster.start-enforced";
-        const string Token = "akkakv.http.admin-token";
-        var isOn = read.Switch(Key);
-        if (isOn && read.Text(Token).Length == 0 && read.Text($"{Token}-file").Length == 0)
-            read.Fail(Key, $"is on, but {Token} is not set; without the token, nobody could add the first user");
-        return isOn;
     }
 
     private static ImmutableSortedDictionary<string, int> ReadReplicasByDataCenter(SettingsReader read)

@@ -34,7 +34,8 @@ public sealed record NodeSettings
         DrainTime = read.Duration("akkakv.http.drain-time", TimeSpan.Zero, TimeSpan.FromSeconds(25));
         CatchUpTime = read.Duration("akkakv.http.catch-up-time", TimeSpan.Zero, TimeSpan.FromMinutes(10));
         Redis = RedisSettings.Read(read, HttpHost);
-        Security = SecuritySettings.Read(read, _addresses, Redis);
+        var hasProxy = !TrustedProxies.IsEmpty || !HttpHosts.All(HostText.IsLocalHttpHost);
+        Security = SecuritySettings.Read(read, _addresses, Redis, hasProxy);
         CanCutLinks = FaultInjectionSettings.ReadCutLinks(read, Security, _addresses);
         Telemetry = TelemetrySettings.Read(read);
         Cluster = ClusterSettings.Read(read);
@@ -121,7 +122,7 @@ public sealed record NodeSettings
     /// <summary>The port on which the node listens for HTTP; 0 chooses a free one.</summary>
     public int HttpPort => _addresses.HttpPort;
 
-    /// <summary>Additional host names that local HTTP clients may use for this node. Web pages from these hosts may modify data.</summary>
+    /// <summary>Additional host names that HTTP clients may use for this node. Web pages from these hosts may modify data.</summary>
     public ImmutableHashSet<string> HttpHosts { get; }
 
     /// <summary>The reverse proxies that may report a client's address.</summary>

@@ -10,6 +10,8 @@ public sealed record SecuritySettings
     /// <summary>The setting that names the CAs of client certificates.</summary>
     internal const string ClientAuthoritiesKey = "akkakv.security.client-authorities-file";
 
+    internal const string AllowAnonymousKey = "akkakv.security.allow-anonymous";
+
     private const int MinimumTokenLength = 16;
 
     /// <summary>True if the node may accept connections from other machines without TLS.</summary>
@@ -24,7 +26,7 @@ public sealed record SecuritySettings
     /// <summary>The certificate that the HTTP server starts with; null for plain HTTP.</summary>
     public required X509Certificate2? Http { get; init; }
 
-    /// <summary>The token that requests to <c>/cluster</c> must carry; empty if only clients on this machine may send them.</summary>
+    /// <summary>The configured token for requests to <c>/cluster</c>; empty for none.</summary>
     public required string AdminToken { get; init; }
 
     /// <summary>The token that grants read-only access to everything under <c>/cluster</c>; empty for none.</summary>
@@ -32,6 +34,21 @@ public sealed record SecuritySettings
 
     /// <summary>Log-ready descriptions of the listeners that accept plaintext connections from other machines.</summary>
     public required IReadOnlyList<string> OpenDoors { get; init; }
+
+    /// <summary>True if the operator lets other machines use the keys without a login.</summary>
+    internal bool AllowsAnonymous { get; init; }
+
+    /// <summary>True if the settings show that other machines can reach the node, directly or through a proxy.</summary>
+    public bool IsExposed { get; internal init; }
+
+    /// <summary>True if the node may use only rings that enforce access control.</summary>
+    public bool RequiresLogin => IsExposed && !AllowsAnonymous;
+
+    /// <summary>
+    /// True if local callers may administer the cluster until it enforces access control. An exposed node never trusts them, because a
+    /// proxy, a tunnel or a sidecar can make any caller look local.
+    /// </summary>
+    internal bool TrustsLocalCallers => !IsExposed && AdminToken.Length == 0;
 
     /// <summary>The current certificate of the HTTP server; null for plain HTTP.</summary>
     internal ServerCertificate? Https { get; init; }
@@ -60,7 +77,7 @@ public sealed record SecuritySettings
     /// <inheritdoc/>
     public override string ToString() => $"TLS between nodes {(Remote is null ? "off" : "on")}, HTTPS {(Http is null ? "off" : "on")}";
 
-    internal static SecuritySettings Read(SettingsReader read, AddressSettings addresses, RedisSettings? redis)
+    internal static SecuritySettings Read(SettingsReader read, AddressSettings addresses, RedisSettings? redis, bool hasProxy)
     {
         var shared = SharedTlsFiles.Read(read);
         var remoteFiles = FilesOf("akkakv.remote.tls", shared?.ForPeers);
@@ -82,12 +99,17 @@ public sealed record SecuritySettings
         var clientFiles = read.Text(ClientAuthoritiesKey) is { Length: > 0 } clientFile
             ? TlsFiles.OfAuthorities(ClientAuthoritiesKey, clientFile)
             : shared?.ForClients;
+        var allowsAnonymous = read.Switch(AllowAnonymousKey);
+        var isAkkaPortProtected = read.Switch("akkakv.remote.firewalled") || hasRemote || addresses.IsAkkaPortLocal;
+        if (!isAkkaPortProtected && !allowsAnonymous) RejectOpenAkkaPort(read, addresses);
+        var isLocal = addresses.IsAkkaPortLocal && HostText.IsLoopback(addresses.HttpHost)
+            && (redis is null || HostText.IsLoopback(redis.Host));
         return new SecuritySettings
         {
             AllowsPlaintext = allows,
-            // A loopback listener with another public host is reachable through a proxy or a tunnel.
-            IsAkkaPortProtected = read.Switch("akkakv.remote.firewalled") || hasRemote
-                || (HostText.IsLoopback(addresses.RemoteHost) && HostText.IsLoopback(addresses.PublicHost)),
+            AllowsAnonymous = allowsAnonymous,
+            IsExposed = !isLocal || hasProxy || allowsAnonymous,
+            IsAkkaPortProtected = isAkkaPortProtected,
             Remote = remote,
             Http = http,
             Https = http is null ? null : new ServerCertificate(http),
@@ -118,8 +140,21 @@ public sealed record SecuritySettings
         read.Fail(
             $"{listener}.host",
             $"is {host}, which is reachable from other machines, but {listener}.tls.enabled is off, "
-            + "so anyone who can connect could read and modify all data. "
+            + "so passwords and data would cross the network unencrypted. "
             + "Enable TLS, or set akkakv.security.allow-plaintext = on if the network is private");
+    }
+
+    private static void RejectOpenAkkaPort(SettingsReader read, AddressSettings addresses)
+    {
+        if (!read.AreValid(AllowAnonymousKey, "akkakv.remote.firewalled", "akkakv.remote.tls.enabled")) return;
+        var (key, host) = HostText.IsLoopback(addresses.RemoteHost)
+            ? ("akkakv.remote.public-host", addresses.PublicHost)
+            : ("akkakv.remote.host", addresses.RemoteHost);
+        read.Fail(
+            key,
+            $"is {host}, but the Akka port has no TLS, so anyone who can reach it could act as a node and use every key. "
+            + "Enable TLS, or set akkakv.remote.firewalled = on if a firewall admits only nodes to that port. "
+            + $"To serve everyone without a login, as an existing open cluster does, set {AllowAnonymousKey} = on");
     }
 
     private static PeerTls? ReadPeerTls(SettingsReader read, TlsFiles files)

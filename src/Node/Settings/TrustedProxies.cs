@@ -8,6 +8,8 @@ namespace AkkaKv.Node;
 /// <summary>The reverse proxies whose <c>X-Forwarded-For</c> header is believed (<c>akkakv.http.trusted-proxies</c>).</summary>
 internal sealed class TrustedProxies(ImmutableArray<IPNetwork> networks)
 {
+    public bool IsEmpty => networks.IsEmpty;
+
     public static TrustedProxies Read(SettingsReader read) => new([.. read
         .Items("akkakv.http.trusted-proxies", NetworkOf, "an IP address or a network such as 10.0.0.0/8")
         .Select(network => IPNetwork.Parse(network))]);

@@ -242,6 +242,27 @@ public sealed class AdminCommandTests
         Assert.Equal("", _shown);
     }
 
+    [Fact]
+    public async Task Token_file_should_yield_to_a_token_and_not_be_needed_for_readiness()
+    {
+        using var folder = new TemporaryFolder();
+        await using var server = await ServerAsync(Akka);
+        string[] leader = ["cluster", "leader", "--server", server.Address.ToString()];
+        var setting = new CliRun.Setting { Environment = new() { ["AKKAKV_ADMIN_TOKEN"] = "", ["AKKAKV_ADMIN_TOKEN_FILE"] = folder["token"] } };
+
+        Assert.Contains("does not exist", (await CliRun.In(setting, leader)).Error, StringComparison.Ordinal);
+        Assert.Equal(ExitCode.Success, (await CliRun.In(setting, "ready", "--server", server.Address.ToString())).ExitCode);
+        folder.Write("token", "the-token-in-a-file\r\n");
+        await CliRun.In(setting, leader);
+        Assert.Equal("Bearer the-token-in-a-file", _shown);
+        setting.Environment["AKKAKV_ADMIN_TOKEN"] = "a-token-of-a-test";
+        await CliRun.In(setting, leader);
+        Assert.Equal("Bearer a-token-of-a-test", _shown);
+        await CliRun.In(setting, [.. leader, "--token-file", folder["token"]]);
+        Assert.Equal("Bearer the-token-in-a-file", _shown);
+        Assert.Equal(ExitCode.Usage, (await CliRun.In(setting, [.. leader, "--token-file", folder["token"], "--token", "x"])).ExitCode);
+    }
+
     [Theory]
     [InlineData("status")]
     [InlineData("ring")]
@@ -254,7 +275,7 @@ public sealed class AdminCommandTests
         var run = await CliRun.Of([.. args, "--server", server.Address.ToString()]);
 
         Assert.Equal(ExitCode.Failed, run.ExitCode);
-        Assert.Equal("akkakv: This takes the admin token.\n        Pass the token with --token or AKKAKV_ADMIN_TOKEN.\n", run.Error.ReplaceLineEndings("\n"));
+        Assert.Equal("akkakv: This takes the admin token.\n        Pass the token with --token-file, --token or AKKAKV_ADMIN_TOKEN.\n", run.Error.ReplaceLineEndings("\n"));
     }
 
     [Theory]

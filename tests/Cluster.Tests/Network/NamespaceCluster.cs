@@ -128,6 +128,7 @@ internal sealed class NamespaceCluster : IAsyncDisposable
               http.port = {{Text(HttpPort)}}
               http.admin-token = "{{AdminToken}}"
               security.allow-plaintext = on
+              security.allow-anonymous = on
               cluster.seed-nodes = [{{string.Join(", ", seeds)}}]
               cluster.expect = {{Text(Count)}}
               log-level = warning

@@ -122,6 +122,7 @@ public sealed class ProxyTests(ProxyTests.Nodes nodes) : IClassFixture<ProxyTest
             akkakv.cluster.consistency.strong = ["strong/"]
             akkakv.lanes.public-port = {LoopbackPorts.Reserve()}
             akkakv.http.admin-token = {Token}
+            akkakv.security.allow-anonymous = on
             """);
 
         public async Task DisposeAsync() => await _cluster!.DisposeAsync();

@@ -57,6 +57,8 @@ internal sealed class InProcessCluster : IAsyncDisposable
         }
 
         await Task.WhenAll(Enumerable.Range(0, nodes).Select(node => cluster.StartNodeAsync(node, hocon)));
+        var tokenFile = Path.Combine(cluster.DataDirectoryOf(0), "admin-token");
+        if (File.Exists(tokenFile)) cluster.Environment["AKKAKV_ADMIN_TOKEN_FILE"] = tokenFile;
         await cluster.UntilUpAsync(nodes);
         return cluster;
     }

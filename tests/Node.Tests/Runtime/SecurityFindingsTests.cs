@@ -71,7 +71,7 @@ public sealed class SecurityFindingsTests
     [Fact]
     public void Node_should_warn_about_its_own_listener_until_access_control_is_enforced()
     {
-        using var node = new LoneNode("akkakv { security.allow-plaintext = on, http.host = \"192.0.2.1\" }");
+        using var node = new LoneNode("akkakv { security { allow-plaintext = on, allow-anonymous = on }, http.host = \"192.0.2.1\" }");
         node.Parts.Lifecycle.HttpAddress = new Uri("http://192.0.2.1:8080");
         Assert.Equal("open-http-port", Assert.Single(SecurityFindings.OpenListeners(ClusterView.Of(node.Parts)!)).Kind);
 
@@ -81,7 +81,7 @@ public sealed class SecurityFindingsTests
     }
 
     private static string OpenListeners(string hocon, AccessMode mode) => string.Join(' ', ListenerExposure.Open(
-        NodeSettings.FromHocon($"akkakv {{ node.name = n1, security.allow-plaintext = on }}\n{hocon}"), mode, servesHttp: true));
+        NodeSettings.FromHocon($"akkakv {{ node.name = n1, security {{ allow-plaintext = on, allow-anonymous = on }} }}\n{hocon}"), mode, servesHttp: true));
 
     private static ClusterView ViewOf(params (string Name, SecurityInfo Info)[] members) =>
         new("n1", new Ring(Document)) { FailuresSurvivable = 1, Now = Noon, Security = [.. members] };

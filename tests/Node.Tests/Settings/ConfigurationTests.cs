@@ -120,7 +120,7 @@ public sealed class ConfigurationTests
     }
 
     [Fact]
-    public void Container_example_should_require_a_name_and_a_plaintext_opt_in()
+    public void Container_example_should_require_a_name_and_opt_ins_for_plaintext_and_anonymous_access()
     {
         var path = ConfigFile.Example("docker.conf");
         var environment = new Dictionary<string, string> { ["AKKAKV__NODE__NAME"] = "n1", ["AKKAKV__CLUSTER__SEED_NODES"] = "n1:4053,n2:4053,n3:4053" };
@@ -129,6 +129,10 @@ public sealed class ConfigurationTests
         Assert.Contains("akkakv.http.host is *, which is reachable from other machines", refused.Message, StringComparison.Ordinal);
 
         environment["AKKAKV__SECURITY__ALLOW_PLAINTEXT"] = "on";
+        refused = Assert.Throws<SettingsException>(() => NodeSettings.FromFile(path, environment: environment));
+        Assert.Contains("akkakv.remote.host is *, but the Akka port has no TLS", refused.Message, StringComparison.Ordinal);
+
+        environment["AKKAKV__SECURITY__ALLOW_ANONYMOUS"] = "on";
         var settings = NodeSettings.FromFile(path, environment: environment);
         Assert.Equal(["akkakv.remote.host is *", "akkakv.http.host is *"], settings.Security.OpenDoors);
         Assert.True(settings.Telemetry.LogsJson);

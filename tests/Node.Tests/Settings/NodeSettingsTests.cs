@@ -96,6 +96,8 @@ public sealed class NodeSettingsTests
     [InlineData("http.host", "\"0.0.0.0\"", "akkakv.security.allow-plaintext")]
     [InlineData("remote.host", "\"::\"", "akkakv.security.allow-plaintext")]
     [InlineData("remote.host", "node.example.net", "akkakv.remote.tls.enabled")]
+    [InlineData("remote.host", "192.0.2.1\nakkakv.security.allow-plaintext = on", "akkakv.security.allow-anonymous")]
+    [InlineData("remote.public-host", "node.example.net", "akkakv.remote.firewalled")]
     [InlineData("http.admin-token", "short", "at least 16")]
     [InlineData("autoscale.mode", "maybe", "off, dry-run or on")]
     [InlineData("autoscale.provider", "cloud", "none, local or kubernetes")]
@@ -199,7 +201,7 @@ public sealed class NodeSettingsTests
               node { name = n7, data-directory = /tmp/n7, data-center = west, rack = r9, weight = 64 }
               remote { host = 0.0.0.0, port = 5000, public-host = n7.example, public-port = 6000 }
               cluster { seed-nodes = ["a:1", "[::1]:65535"], expect = 5, partitions = 1024, replicas = 5, write-quorum = 3, read-quorum = 1 }
-              security.allow-plaintext = on
+              security { allow-plaintext = on, allow-anonymous = on }
               limits { value-bytes = 1000 }
               request { timeout = 60s, hedge-after = 5ms }
             }

@@ -142,7 +142,7 @@ internal sealed class FoundingProposal(
 
         if (Validate(proposed) is { } lacking)
         {
-            Obstacle = Awaited("upgraded nodes", lacking);
+            Obstacle = Awaited("upgraded or reconfigured nodes", lacking);
             return;
         }
 
@@ -158,7 +158,9 @@ internal sealed class FoundingProposal(
 
     private RingDocument NewRing(List<MemberCard> cards)
     {
-        var ring = RingRecovery.WithFirstRevisionFloor(RingFounding.Found(cards, settings), UtcNow());
+        var isEnforced = settings.StartsEnforced || cards.Any(card => Supports(new ReplicaId(card.Replica), NodeFeature.RequiresLogin));
+        var ring = RingFounding.Found(cards, settings with { StartsEnforced = isEnforced });
+        ring = RingRecovery.WithFirstRevisionFloor(ring, UtcNow());
         if (settings.StartsFinalized) ring = Finalization.OfFirstRing(ring, Supports);
         return DeclarationEdits.AddToFirst(ring, settings.Declarations);
     }

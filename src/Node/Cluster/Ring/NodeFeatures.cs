@@ -12,7 +12,8 @@ namespace AkkaKv.Node;
 /// <para>Each member's features are persisted (<see cref="PeerProgressFile"/>), so a member that is down keeps those it last reported.
 /// A member that has never reported any, or runs an older release, has none.</para>
 /// <para>A ring that enforces access control also requires <see cref="NodeFeature.ProtectedAkkaPort"/>, without listing it. Anyone who
-/// reaches the Akka port of one member can act as a node, and would bypass every check.</para>
+/// reaches the Akka port of one member can act as a node, and would bypass every check. Conversely, a member with
+/// <see cref="NodeFeature.RequiresLogin"/> needs such a ring, so its listeners never have to override the ring's access mode.</para>
 /// </remarks>
 internal sealed class NodeFeatures(
     ReplicaId self, PeerProgressFile peerProgress, SecuritySettings security, bool hasBroker = false, bool replacesMembers = false)
@@ -31,11 +32,15 @@ internal sealed class NodeFeatures(
 
     /// <summary>The features of this release.</summary>
     public static ImmutableArray<NodeFeature> Own { get; } =
-        [.. Enum.GetValues<NodeFeature>().Except([NodeFeature.ProtectedAkkaPort, NodeFeature.Channels, NodeFeature.ThirdCopies])];
+    [
+        .. Enum.GetValues<NodeFeature>()
+            .Except([NodeFeature.ProtectedAkkaPort, NodeFeature.RequiresLogin, NodeFeature.Channels, NodeFeature.ThirdCopies]),
+    ];
 
     /// <summary>The features that this node supports: those of its release, and those that depend on its settings.</summary>
     public ImmutableArray<NodeFeature> Supported { get; } = Own
         .AddRange(security.IsAkkaPortProtected ? new[] { NodeFeature.ProtectedAkkaPort } : [])
+        .AddRange(security.RequiresLogin ? new[] { NodeFeature.RequiresLogin } : [])
         .AddRange(hasBroker ? new[] { NodeFeature.Channels } : [])
         .AddRange(replacesMembers ? new[] { NodeFeature.ThirdCopies } : []);
 
@@ -60,10 +65,17 @@ internal sealed class NodeFeatures(
     }
 
     /// <summary>Why a node of this release cannot use a ring with these settings, or null if it can.</summary>
-    public static string? Obstacle(RingDocument ring, SecuritySettings security) => Obstacle(ring)
-        ?? (IsEnforced(ring) && !security.IsAkkaPortProtected
-            ? $"The cluster enforces access control, but this node's Akka port is not protected. {PortRemedy}."
-            : null);
+    public static string? Obstacle(RingDocument ring, SecuritySettings security)
+    {
+        if (Obstacle(ring) is { } obstacle) return obstacle;
+        if (IsEnforced(ring) && !security.IsAkkaPortProtected)
+            return $"The cluster enforces access control, but this node's Akka port is not protected. {PortRemedy}.";
+        if (IsEnforced(ring) || !security.RequiresLogin) return null;
+        return "Other machines can reach this node, but its cluster does not enforce access control, so anyone could use every key. "
+            + $"To keep serving clients without a login, set {SecuritySettings.AllowAnonymousKey} = on, and list the host names that they "
+            + "use over plain HTTP in akkakv.http.hosts. You can then add users, run 'akkakv user mode enforced' and remove the setting, "
+            + "all without downtime.";
+    }
 
     /// <summary>Sets the current ring.</summary>
     public void Use(RingDocument ring)
@@ -114,7 +126,7 @@ internal sealed class NodeFeatures(
             if (Validate(after.Members.Where((_, index) => isNew || index >= before.Members.Length), feature) is { } error) return error;
         }
 
-        if (!IsEnforced(after)) return null;
+        if (!IsEnforced(after)) return ObstacleToAnonymousAccess(after.Members.Skip(IsEnforced(before) ? 0 : before.Members.Length));
         var exposed = Lacking(after.Members.Skip(IsEnforced(before) ? before.Members.Length : 0), NodeFeature.ProtectedAkkaPort);
         return exposed.Count == 0
             ? null
@@ -132,6 +144,16 @@ internal sealed class NodeFeatures(
             ? null
             : $"This change requires the feature {feature} on every node. These nodes have not reported support for it: "
                 + $"{string.Join(", ", lacking)}. Upgrade them and retry.";
+    }
+
+    private string? ObstacleToAnonymousAccess(IEnumerable<RingMember> members)
+    {
+        var closed = members.Where(member => member.IsPresent && Knows(member.ReplicaId, NodeFeature.RequiresLogin)).ToList();
+        return closed.Count == 0
+            ? null
+            : "These nodes require logins, because other machines can reach them: "
+                + $"{string.Join(", ", closed.Select(member => member.Name))}. "
+                + $"To let anyone use every key, restart them with {SecuritySettings.AllowAnonymousKey} = on, and retry.";
     }
 
     private bool IsWithheld(NodeFeature feature) => feature switch

@@ -18,9 +18,11 @@ internal static class CheckedFile
     private static ReadOnlySpan<byte> Magic => "AKKAKV01"u8;
 
     /// <summary>Replaces the file. Durable on return.</summary>
-    public static void Write(IFileSystem files, string path, ReadOnlySpan<byte> content)
+    public static void Write(IFileSystem files, string path, ReadOnlySpan<byte> content) => Replace(files, path, Framed(content));
+
+    /// <summary>Replaces a file with exactly these bytes, without a header. Durable on return.</summary>
+    public static void Replace(IFileSystem files, string path, ReadOnlySpan<byte> bytes)
     {
-        var bytes = Framed(content);
         var temporary = path + ".new";
         files.Delete(temporary);
         using (var file = files.Create(temporary))

@@ -15,7 +15,8 @@ internal static class IdentityEndpoint
     {
         var mode = node.Context.Access.Policy?.Mode ?? throw node.NotReadyError();
         var caller = HttpLogin.CallerOf(http);
-        AccessGrant[] grants = caller.IsAnonymousForKeys && mode != AccessMode.Enforced ? [new([], AccessRight.Write)] : [.. caller.Grants];
+        var isOpen = mode != AccessMode.Enforced && LocalRequest.MayBeAnonymous(http, node.Context.Settings.Security);
+        AccessGrant[] grants = caller.IsAnonymousForKeys && isOpen ? [new([], AccessRight.Write)] : [.. caller.Grants];
         return HttpDoor.OkAsync(http, new IdentityResponse
         {
             Mode = AccessNames.Of(mode),

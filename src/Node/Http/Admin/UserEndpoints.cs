@@ -88,7 +88,7 @@ internal static class UserEndpoints
         var (caller, source) = (HttpLogin.CallerOf(http), ReverseProxy.ClientOf(http));
         var change = await read(http, target, ring.Document.Access).ConfigureAwait(false);
         // The caller controls how long its body takes to arrive, and may have lost its rights since the request began.
-        if (AdminGate.RejectionOf(http, node.Context, ClusterAccess.Admin) is { } rejection) throw new BadHttpInput(rejection);
+        if (AdminGate.RejectionOf(http, node, ClusterAccess.Admin) is { } rejection) throw new BadHttpInput(rejection);
         // Not canceled when the caller disconnects, so that the change is still audited.
         var decided = await node.RingChanges.ChangeAccessAsync(change.Edit, CancellationToken.None).ConfigureAwait(false);
         node.Context.Access.Audit.PolicyChanged(caller, source, $"{change.Text} epoch={decided.Epoch}");

@@ -68,7 +68,7 @@ internal abstract class WatchResponse(HttpContext http, WatchKeys request)
             if (_node.Context.Access.MayRead(_caller, request.Key.Span)) return reply;
 
             // The request's credentials were ignored if access control was off when the watch began.
-            var login = await HttpLogin.LogInAsync(http, _node.Context).ConfigureAwait(false);
+            var login = await HttpLogin.LogInAsync(http, _node).ConfigureAwait(false);
             _caller = login.Caller;
             return login.Failure ?? CheckAccess() ?? reply;
         }

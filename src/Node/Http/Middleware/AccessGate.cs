@@ -8,6 +8,10 @@ internal static class AccessGate
 {
     private static readonly Forbidden Prefixed = new("This route is mapped under a path prefix. Call MapAkkaKv without a prefix.");
 
+    private static readonly Forbidden NotLocal = new(
+        "This node serves requests without a login only from its own machine, and not through a proxy or over HTTP/1.0. "
+        + $"Add a user with 'akkakv user init' and log in, or set {SecuritySettings.AllowAnonymousKey} = on to let anyone use every key.");
+
     /// <summary>Applies a route's rule to its endpoint. The rule covers only the declared path, so any other path is denied.</summary>
     public static void Guard(RouteEndpointBuilder endpoint, HttpRoute route)
     {
@@ -22,8 +26,16 @@ internal static class AccessGate
     public static Task HandleAsync(HttpContext http, RouteRule rule, RequestDelegate handler)
     {
         if (rule == RouteRule.Open) return handler(http);
-        var node = http.RequestServices.GetRequiredService<NodeParts>().Context;
-        if (rule == RouteRule.Keys && node.Access.IsOff) return handler(http);
+        var node = http.RequestServices.GetRequiredService<NodeParts>();
+        var policy = node.Context.Access.Policy;
+        if (rule == RouteRule.Keys && policy is null or { Mode: AccessMode.Off })
+        {
+            var mayBeAnonymous = LocalRequest.MayBeAnonymous(http, node.Context.Settings.Security);
+            if (policy is not null && mayBeAnonymous) return handler(http);
+            // The node cannot verify a login yet, and its ring could arrive before the handler checks the request.
+            if (policy is null && !mayBeAnonymous) return HttpDoor.FailAsync(http, HttpDoor.WaitingForRing(node));
+        }
+
         var login = HttpLogin.LogInAsync(http, node);
         return login.IsCompletedSuccessfully
             ? AdmitAsync(http, node, login.Result, rule, handler)
@@ -48,18 +60,18 @@ internal static class AccessGate
     }
 
     private static async Task AdmitLaterAsync(
-        HttpContext http, NodeContext node, ValueTask<Login> login, RouteRule rule, RequestDelegate handler) =>
+        HttpContext http, NodeParts node, ValueTask<Login> login, RouteRule rule, RequestDelegate handler) =>
         await AdmitAsync(http, node, await login.ConfigureAwait(false), rule, handler).ConfigureAwait(false);
 
-    private static Task AdmitAsync(HttpContext http, NodeContext node, Login login, RouteRule rule, RequestDelegate handler)
+    private static Task AdmitAsync(HttpContext http, NodeParts node, Login login, RouteRule rule, RequestDelegate handler)
     {
         if (login.Failure is { } failure) return HttpDoor.FailAsync(http, failure);
-        var (caller, access) = (login.Caller, node.Access);
+        var (caller, access) = (login.Caller, node.Context.Access);
         http.Features.Set(caller);
         var denial = rule switch
         {
             RouteRule.Identity => null,
-            RouteRule.Keys => access.Mode == AccessMode.Enforced ? AccessControl.MissingLogin(caller) : null,
+            RouteRule.Keys => MissingLogin(http, node.Context, caller),
             _ => AdminGate.RejectionOf(http, node, rule == RouteRule.Admin ? ClusterAccess.Admin : ClusterAccess.Viewer),
         };
         if (denial is not null)
@@ -71,6 +83,12 @@ internal static class AccessGate
         if (rule is RouteRule.Identity or RouteRule.Keys) return handler(http);
         if (access.Mode == AccessMode.Permissive && caller == Caller.Anonymous) access.CountAnonymous(ReverseProxy.ClientOf(http));
         return rule == RouteRule.Admin ? AuditAsync(http, access.Audit, caller, handler) : NodeAffinity.HandleAsync(http, handler);
+    }
+
+    private static RequestFailure? MissingLogin(HttpContext http, NodeContext node, Caller caller)
+    {
+        if (node.Access.Mode == AccessMode.Enforced) return AccessControl.MissingLogin(caller);
+        return caller.IsAnonymousForKeys && !LocalRequest.MayBeAnonymous(http, node.Settings.Security) ? NotLocal : null;
     }
 
     private static async Task AuditAsync(HttpContext http, AuditLog audit, Caller caller, RequestDelegate handler)

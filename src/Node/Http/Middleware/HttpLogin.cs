@@ -30,17 +30,18 @@ internal static class HttpLogin
     public static Caller CallerOf(HttpContext http) => http.Features.Get<Caller>() ?? Caller.Anonymous;
 
     /// <summary>Never blocks, because it may run on an HTTP loop.</summary>
-    public static ValueTask<Login> LogInAsync(HttpContext http, NodeContext node)
+    public static ValueTask<Login> LogInAsync(HttpContext http, NodeParts node)
     {
         var headers = http.Request.Headers;
-        if (TokenHolderOf(headers, node.Settings.Security) is { } holder) return new(Login.Of(holder));
+        var access = node.Context.Access;
+        if (TokenHolderOf(headers, node) is { } holder) return new(Login.Of(holder));
         var header = (headers.TryGetValue(LoginHeader, out var own) ? own : headers.Authorization).ToString();
-        if (node.Access.Mode == AccessMode.Off) return new(Login.Of(Caller.Anonymous));
-        if (!header.StartsWith(Basic, StringComparison.OrdinalIgnoreCase)) return new(LogInWithCertificate(http, node.Access));
+        if (access.Mode == AccessMode.Off) return new(Login.Of(Caller.Anonymous));
+        if (!header.StartsWith(Basic, StringComparison.OrdinalIgnoreCase)) return new(LogInWithCertificate(http, access));
 
         var state = http.Features.Get<IPersistentStateFeature>()?.State;
         var last = state is not null && state.TryGetValue(typeof(Remembered), out var entry) ? (Remembered?)entry : null;
-        return last?.CallerOf(header) is { } caller ? new(Login.Of(caller)) : VerifyAsync(http, node.Access, header, state);
+        return last?.CallerOf(header) is { } caller ? new(Login.Of(caller)) : VerifyAsync(http, access, header, state);
     }
 
     /// <summary>Adds the header that a 401 response needs.</summary>
@@ -85,14 +86,15 @@ internal static class HttpLogin
             : ("", "");
     }
 
-    private static Caller? TokenHolderOf(IHeaderDictionary headers, SecuritySettings security)
+    private static Caller? TokenHolderOf(IHeaderDictionary headers, NodeParts node)
     {
+        var security = node.Context.Settings.Security;
         var header = headers.Authorization.ToString();
         var given = headers[TokenHeader] is [{ } own] ? own
             : header.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase) ? header[Bearer.Length..].Trim()
             : "";
         return given.Length == 0 ? null
-            : IsToken(given, security.AdminToken) ? Caller.AdminToken
+            : IsToken(given, security.AdminToken) || IsToken(given, node.GeneratedToken.Value) ? Caller.AdminToken
             : IsToken(given, security.ViewerToken) ? Caller.ViewerToken
             : null;
     }

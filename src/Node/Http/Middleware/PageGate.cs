@@ -9,9 +9,9 @@ namespace AkkaKv.Node;
 /// <remarks>
 /// <para>Writes: the browser reports the page's origin (<c>Origin</c>, <c>Sec-Fetch-Site</c>), and foreign origins are rejected.</para>
 /// <para>Reads: the browser hides responses from cross-origin pages, except under DNS rebinding, where an attacker points the page's host
-/// name at this node. That name then appears in <c>Host</c>. This matters most when only local callers are trusted, so a loopback caller
-/// must use one of the node's own names. etcd does the same since CVE-2018-1098 and CVE-2018-1099. The host check also applies to writes
-/// from a web page at any address, because the browser may reach a node that the attacker cannot.</para>
+/// name at this node. That name then appears in <c>Host</c>, so every request that could be served without a login must use one of the
+/// node's own names, as in etcd since CVE-2018-1098 and CVE-2018-1099. The caller's address proves nothing: a browser reaches a container's
+/// published port from the address of a bridge. HTTPS needs no check, because the certificate does not cover the attacker's name.</para>
 /// </remarks>
 internal static class PageGate
 {
@@ -27,9 +27,10 @@ internal static class PageGate
     });
 
     /// <summary>Sends an error response if the request is not allowed. Returns null if it is.</summary>
-    public static Task? Reject(HttpContext http) => RejectionOf(http) is { } rejection
-        ? HttpDoor.JsonAsync(http, rejection.Status, ApiJson.Error(rejection.Error, rejection.Message))
-        : null;
+    public static Task? Reject(HttpContext http) =>
+        RejectionOf(http, http.RequestServices.GetRequiredService<NodeSettings>()) is { } rejection
+            ? HttpDoor.JsonAsync(http, rejection.Status, ApiJson.Error(rejection.Error, rejection.Message))
+            : null;
 
     /// <summary>Adds headers that stop a browser from sniffing a stored value's content type or running it in this node's origin.</summary>
     public static void SandboxValue(HttpResponse response)
@@ -38,18 +39,18 @@ internal static class PageGate
         response.Headers.ContentSecurityPolicy = "sandbox";
     }
 
-    private static (int Status, string Error, string Message)? RejectionOf(HttpContext http)
+    /// <summary>The response to a request that is not allowed, or null.</summary>
+    public static (int Status, string Error, string Message)? RejectionOf(HttpContext http, NodeSettings settings)
     {
-        var settings = http.RequestServices.GetRequiredService<NodeSettings>();
         var request = http.Request;
         var isChange = !HttpMethods.IsGet(request.Method) && !HttpMethods.IsHead(request.Method);
-        var isGuarded = IsLoopback(http.Connection.RemoteIpAddress) || (isChange && request.Headers.Origin.Count > 0);
+        var isOpenToPages = settings.Security.AllowsAnonymous && !request.IsHttps && request.Path != NodeTelemetry.PrometheusPath;
+        var isGuarded = isOpenToPages || IsLoopback(http.Connection.RemoteIpAddress) || (isChange && request.Headers.Origin.Count > 0);
         if (isGuarded && request.Host is { HasValue: true } host && !IsOwnName(host.Host, settings) && !IsUpstreamName(request))
         {
             return (StatusCodes.Status421MisdirectedRequest, "UnknownHost",
-                $"'{request.Host.Host}' is not a known host name for this node. To prevent DNS rebinding, local callers and web pages "
-                + "that make changes must use an IP address, localhost or the node's name. "
-                + "If the name is correct, add it to akkakv.http.hosts.");
+                $"'{request.Host.Host}' is not a known host name for this node. To prevent DNS rebinding, this request must use "
+                + "an IP address, localhost or the node's name. If the name is correct, add it to akkakv.http.hosts.");
         }
 
         if (!isChange || !IsForeign(request, settings)) return null;
@@ -73,8 +74,7 @@ internal static class PageGate
     private static bool IsOwnName(string host, NodeSettings settings)
     {
         var name = host.TrimEnd('.');
-        return IPAddress.IsValid(name) || IsSame(name, "localhost")
-            || name.EndsWith(".localhost", StringComparison.OrdinalIgnoreCase)
+        return IPAddress.IsValid(name) || HostText.IsLocalHttpHost(name)
             || settings.OwnNames.Contains(name) || settings.HttpHosts.Contains(name);
     }
 

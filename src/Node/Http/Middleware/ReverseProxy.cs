@@ -11,8 +11,8 @@ internal static class ReverseProxy
     };
 
     /// <summary>True if a proxy has marked the request. The values are ignored, because callers can forge them.</summary>
-    public static bool IsForwarded(HttpRequest request) => request.Headers.Keys.Any(name =>
-        ForwardingHeaders.Contains(name) || name.StartsWith("X-Forwarded-", StringComparison.OrdinalIgnoreCase));
+    public static bool IsForwarded(HttpRequest request) => request.Headers.Any(header =>
+        ForwardingHeaders.Contains(header.Key) || header.Key.StartsWith("X-Forwarded-", StringComparison.OrdinalIgnoreCase));
 
     /// <summary>
     /// The client's address for the login limits and the audit log. It never makes a caller local; only the connection's address does.

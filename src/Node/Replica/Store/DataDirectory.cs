@@ -159,6 +159,19 @@ internal sealed class DataDirectory : IDisposable
         }
     }
 
+    /// <summary>Reads the ring of a directory that a running node may have open. Returns null if there is no readable one.</summary>
+    public static RingDocument? PeekRing(IFileSystem files, string path)
+    {
+        try
+        {
+            return ReadRingFile(files, path);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or InvalidDataException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>Adds to <see cref="Notices"/>. Call it only while the node is starting.</summary>
     public void AddNotice(string notice) => _notices.Add(notice);
 
@@ -210,7 +223,7 @@ internal sealed class DataDirectory : IDisposable
     {
         try
         {
-            var ring = CheckedFile.Read(_files, Path.Combine(_path, RingName)) is { } bytes ? RingCodec.Decode(bytes) : null;
+            var ring = ReadRingFile(_files, _path);
             _lostVoteEpoch ??= ring?.Epoch;
             return ring;
         }
@@ -314,6 +327,9 @@ internal sealed class DataDirectory : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _lock.Dispose();
+
+    private static RingDocument? ReadRingFile(IFileSystem files, string path) =>
+        CheckedFile.Read(files, Path.Combine(path, RingName)) is { } bytes ? RingCodec.Decode(bytes) : null;
 
     private static Wire.NodeIdentity NewIdentity(string name, int minimumStores, int storeLimit) => new()
     {

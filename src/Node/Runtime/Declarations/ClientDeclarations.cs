@@ -15,10 +15,10 @@ internal sealed class ClientDeclarations(NodeParts node)
 
     private int _running;
 
-    /// <summary>Responds to a client on a lane. As under <c>/cluster</c>, a node without any protection trusts its own machine.</summary>
+    /// <summary>Responds to a client on a lane. As under <c>/cluster</c>, a loopback node without protection trusts its machine.</summary>
     public Task<ClientReply> HandleAsync(Declare request, Caller caller, IPAddress? source)
     {
-        var isOpen = node.Context.Access.Mode != AccessMode.Enforced && node.Context.Settings.Security.AdminToken.Length == 0;
+        var isOpen = node.Context.Access.Mode != AccessMode.Enforced && node.Context.Settings.Security.TrustsLocalCallers;
         var isLocal = caller.Kind == CallerKind.Anonymous && source is not null && IPAddress.IsLoopback(source);
         return HandleAsync(request, caller, source, isAdmin: caller.Has(AccessRight.Admin, []) || (isOpen && isLocal));
     }

@@ -28,6 +28,7 @@ internal sealed class NodeLifecycle
     private readonly NodeContext _context;
     private readonly NodeDisk _disk;
     private readonly PeerTable _peers;
+    private readonly GeneratedToken _token;
     private readonly Readiness _readiness;
     private readonly TaskCompletionSource _serving = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<NodeStartException> _refused = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -38,9 +39,10 @@ internal sealed class NodeLifecycle
     private volatile bool _isDeliveringFirstRing;
     private volatile TaskCompletionSource<NodeDowned> _downed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public NodeLifecycle(NodeContext context, NodeDisk disk, PeerTable peers)
+    public NodeLifecycle(NodeContext context, NodeDisk disk, PeerTable peers, GeneratedToken token)
     {
         (_context, _disk, _peers) = (context, disk, peers);
+        _token = token;
         ForeignNodes = new ForeignNodes(context.Time);
         _readiness = new Readiness(context, disk, peers, ForeignNodes);
         LeaveDrain = new LeaveDrain(context);
@@ -147,6 +149,7 @@ internal sealed class NodeLifecycle
         _disk.Identity.LacksPurgeNumbers = _disk.Directory.LacksPurgeNumbers && others.Count > 0;
         _context.Access.UseIndexes(ring.Document.Indexes);
         _context.Access.Use(ring.Document.Access);
+        _token.Use(ring.Document.Access);
         LeaveDrain.Use(ring);
         _context.Ring = ring;
         if (before is not null) _context.Events.Add(before, ring);

@@ -21,7 +21,8 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
         Peers.Space.IsReachable = Peers.IsReachable;
         Redis = new RedisLink(context, Peers, Replicas);
         Traffic = new Traffic(context, disk, Memory);
-        Lifecycle = new NodeLifecycle(context, disk, Peers);
+        GeneratedToken = new GeneratedToken(files, context.Settings);
+        Lifecycle = new NodeLifecycle(context, disk, Peers, GeneratedToken);
         var memberActors = new MemberActors(Lifecycle, Peers.Addresses);
         Reports = new MemberReports(context, Peers, memberActors.RequestReportAsync);
         Diagnostics = new ClientDiagnostics(context, disk, Peers, Traffic, memberActors);
@@ -71,6 +72,8 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
 
     /// <summary>The threads, limits and load statistics for client requests.</summary>
     public Traffic Traffic { get; }
+
+    public GeneratedToken GeneratedToken { get; }
 
     /// <summary>The node's lifecycle.</summary>
     public NodeLifecycle Lifecycle { get; }
@@ -150,6 +153,7 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
             RequireDescriptors(node.Traffic.Descriptors);
             // Read the vote now, so that a corrupt one fails startup instead of crashing an actor later.
             _ = directory.ReadVote();
+            node.GeneratedToken.Use(ring?.Access);
             if (ring is not null && StoredRing(ring, directory, settings) is var stored && disk.Ring.Outdated is null)
                 node.Lifecycle.Use(stored);
             return node;

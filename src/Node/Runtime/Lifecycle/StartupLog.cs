@@ -32,13 +32,34 @@ internal static class StartupLog
         log.Info("Memory budget: {0}", memory);
         if (memory.Warning is { } excess) log.Warning("{0}", excess);
         foreach (var listener in settings.Security.OpenDoors)
+            log.Warning("{0} without TLS (akkakv.security.allow-plaintext). Passwords and data cross the network unencrypted", listener);
+        if (settings.Security.AllowsAnonymous)
         {
             log.Warning(
-                "UNPROTECTED: {0} without TLS (akkakv.security.allow-plaintext). Anyone who can reach the port can read and change " +
-                "all data", listener);
+                "UNPROTECTED: {0} is on. Unless the cluster enforces access control, anyone who can reach this node can read and change " +
+                "all data", SecuritySettings.AllowAnonymousKey);
         }
 
         if (settings.CanCutLinks)
             log.Warning("Fault injection is enabled (akkakv.trials.cut-links): this node's links can be cut. Do not use it in production");
+    }
+
+    /// <summary>Tells the operator where the node's own admin token is, if it has one.</summary>
+    public static void LogToken(GeneratedToken token, NodeSettings settings, ILoggingAdapter log)
+    {
+        if (token.Failure is { } failure)
+        {
+            log.Warning("Cannot update {0}: {1}. To administer the cluster, set akkakv.http.admin-token-file", token.FilePath, failure);
+        }
+        else if (token.Value.Length > 0 && settings.Security.AllowsAnonymous)
+        {
+            log.Warning("This node's admin token is in {0}. Pass that file to the CLI with --token-file", token.FilePath);
+        }
+        else if (token.Value.Length > 0)
+        {
+            log.Warning(
+                "This node's admin token is in {0} until the cluster has an administrator. To add the first one, run " +
+                "'akkakv user init root --token-file {0}' against this node", token.FilePath);
+        }
     }
 }

@@ -57,6 +57,13 @@ internal static partial class HostText
         host.Equals("localhost", StringComparison.OrdinalIgnoreCase)
         || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
 
+    /// <summary>True if an HTTP client can use this host only on its own machine. Browsers resolve *.localhost to loopback.</summary>
+    public static bool IsLocalHttpHost(string host)
+    {
+        var name = host.TrimEnd('.');
+        return IsLoopback(name) || name.EndsWith(".localhost", StringComparison.OrdinalIgnoreCase);
+    }
+
     [GeneratedRegex(@"^(\[[^\]]*\]|[^:\[\]]+):([0-9]+)$")]
     private static partial Regex WithPort();
 

@@ -110,7 +110,7 @@ public sealed class NodeFeaturesTests : IDisposable
     public void Akka_port_should_be_protected_on_loopback_or_behind_a_declared_firewall(string hocon, bool isProtected)
     {
         // The node opens no socket.
-        using var node = new LoneNode($"akkakv.security.allow-plaintext = on\n{hocon}");
+        using var node = new LoneNode($"akkakv.security {{ allow-plaintext = on, allow-anonymous = on }}\n{hocon}");
         Assert.Equal(isProtected, node.Parts.Peers.Features.Reported.Contains(NodeFeature.ProtectedAkkaPort));
     }
 
@@ -121,7 +121,7 @@ public sealed class NodeFeaturesTests : IDisposable
         await cluster[0].UseAsync(TestUsers.Policy(AccessMode.Enforced));
         await cluster[0].StopAsync();
 
-        var exposed = NodeSettings.FromHocon($"{cluster[0].Hocon}\nakkakv.remote.public-host = n1.invalid");
+        var exposed = NodeSettings.FromHocon($"{cluster[0].Hocon}\nakkakv {{ remote.public-host = n1.invalid, security.allow-anonymous = on }}");
         var refusal = await Assert.ThrowsAsync<NodeStartException>(() => AkkaKvNode.StartAsync(exposed));
         Assert.Contains("akkakv.remote.firewalled", refusal.Message, StringComparison.Ordinal);
         await cluster[0].StartAndServeAsync();
@@ -130,7 +130,7 @@ public sealed class NodeFeaturesTests : IDisposable
     [Fact]
     public async Task New_node_with_an_unprotected_akka_port_should_stop_when_it_receives_an_enforced_ring()
     {
-        await using var cluster = new TestCluster(1, "akkakv.remote.public-host = n1.invalid");
+        await using var cluster = new TestCluster(1, "akkakv { remote.public-host = n1.invalid, security.allow-anonymous = on }");
         await cluster[0].StartAsync();
         var node = cluster[0].Running;
         var ring = Rings.Of(node.Parts.Context.Self, new ReplicaId(2), new ReplicaId(3));

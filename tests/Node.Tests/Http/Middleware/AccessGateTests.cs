@@ -29,6 +29,7 @@ public sealed class AccessGateTests : IAsyncLifetime, IAsyncDisposable
             akkakv.cluster.consistency.strong = ["app/strong/", "shared/strong/"]
             akkakv.request.timeout = 30s
             akkakv.http.trusted-proxies = ["127.0.0.1"]
+            akkakv.security.allow-anonymous = on
             """);
         await _cluster[0].StartAndServeAsync();
         await ChangeAsync(_ => Enforced);

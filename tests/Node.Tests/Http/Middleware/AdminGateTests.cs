@@ -79,30 +79,6 @@ public sealed class AdminGateTests
         Assert.False(refused.Json.GetProperty("needsToken").GetBoolean());
     }
 
-    [Fact]
-    public async Task Without_a_token_only_local_callers_should_be_accepted()
-    {
-        var own = Dns.GetHostAddresses(Dns.GetHostName()).FirstOrDefault(address => !IPAddress.IsLoopback(address) && address.AddressFamily == System.Net.Sockets.AddressFamily.InterNetwork);
-        await using var cluster = await TestCluster1Async("akkakv.http { host = 0.0.0.0, hosts = [kv.example] }\nakkakv.security.allow-plaintext = on");
-        var port = cluster[0].Running.HttpAddress.Port;
-        using var client = new HttpClient();
-        Assert.Equal(HttpStatusCode.OK, (await client.GetAsync(new Uri($"http://127.0.0.1:{port}/cluster/status"))).StatusCode);
-        // A request from the console through a local proxy whose host name is configured.
-        var http = new KvHttp(client, new Uri($"http://127.0.0.1:{port}"));
-        Assert.Equal(HttpStatusCode.OK, (await http.GetAsync("/cluster/status", ("Host", "KV.example"))).Status);
-        Assert.Equal(HttpStatusCode.NoContent, (await http.PutAsync("/kv/a", "1", ("Origin", "https://kv.example"))).Status);
-        Assert.Equal(HttpStatusCode.MisdirectedRequest, (await http.GetAsync("/cluster/status", ("Host", "www.kv.example"))).Status);
-        if (own is null) return;
-        Assert.Equal(HttpStatusCode.Forbidden, (await client.GetAsync(new Uri($"http://{own}:{port}/cluster/status"))).StatusCode);
-        Assert.Equal(HttpStatusCode.NotFound, (await client.GetAsync(new Uri($"http://{own}:{port}/kv/none"))).StatusCode);
-        using var elsewhere = new HttpRequestMessage(HttpMethod.Get, new Uri($"http://{own}:{port}/kv/none")) { Headers = { Host = "any.example" } };
-        Assert.Equal(HttpStatusCode.NotFound, (await client.SendAsync(elsewhere)).StatusCode);
-        // DNS rebinding: the page appears to have the node's own origin.
-        using var rebound = new HttpRequestMessage(HttpMethod.Put, new Uri($"http://{own}:{port}/kv/none?value=x")) { Headers = { Host = "any.example" } };
-        rebound.Headers.Add("Origin", "http://any.example");
-        Assert.Equal(HttpStatusCode.MisdirectedRequest, (await client.SendAsync(rebound)).StatusCode);
-    }
-
     /// <summary>The read-only and the mutating routes under /cluster.</summary>
     private static (List<string> Reads, List<string> Changes) Routes(NodeSettings settings)
     {

@@ -1,4 +1,5 @@
 using System.Net;
+using Microsoft.AspNetCore.Http;
 
 namespace AkkaKv.Node.Tests;
 
@@ -39,9 +40,8 @@ public sealed class PageGateTests(SharedCluster shared)
     [InlineData("localhost:9", true)]
     [InlineData("LocalHost", true)]
     [InlineData("127.0.0.1", true)]
-    [InlineData("10.1.2.3:8080", true)]
     [InlineData("[::1]:8080", true)]
-    [InlineData("n1:8080", true)]
+    [InlineData("shop.localhost.", true)]
     public async Task Local_caller_should_need_a_host_name_that_cannot_be_rebound(string host, bool isTaken)
     {
         foreach (var path in new[] { "/cluster/status", "/kv?limit=1", "/metrics" })
@@ -52,6 +52,31 @@ public sealed class PageGateTests(SharedCluster shared)
         }
 
         Assert.Equal(HttpStatusCode.OK, (await Http.GetAsync("/health/live", ("Host", host))).Status);
+    }
+
+    /// <summary>A browser reaches a container's published port from the address of a bridge.</summary>
+    [Theory]
+    [InlineData("on", "http://page.example:8081/kv", 421)]
+    [InlineData("on", "http://page.example:8081/cluster/status", 421)]
+    [InlineData("on", "http://kv.example:8081/kv", null)]
+    [InlineData("on", "http://192.0.2.2:8081/kv", null)]
+    [InlineData("on", "http://n1:8081/kv", null)]
+    [InlineData("on", "http://page.example:8081/metrics", null)]
+    [InlineData("on", "https://page.example:8081/kv", null)]
+    [InlineData("off", "http://page.example:8081/kv", null)]
+    public void Remote_caller_should_need_a_known_host_name_if_it_could_be_anonymous(string allowsAnonymous, string address, int? status)
+    {
+        var settings = NodeSettings.FromHocon($"akkakv {{ node.name = n1, http.hosts = [kv.example], security.allow-anonymous = {allowsAnonymous} }}");
+        var url = new Uri(address);
+        var http = new DefaultHttpContext
+        {
+            Connection = { RemoteIpAddress = IPAddress.Parse("192.0.2.1") },
+            Request = { Method = "GET", Scheme = url.Scheme, Host = new HostString(url.Authority), Path = url.AbsolutePath },
+        };
+        // A page can send credentials too, which a cluster without users would ignore.
+        http.Request.Headers.Authorization = "Basic YTpi";
+
+        Assert.Equal(status, PageGate.RejectionOf(http, settings)?.Status);
     }
 
     [Fact]

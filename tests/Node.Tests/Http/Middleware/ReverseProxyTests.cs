@@ -2,7 +2,7 @@ using System.Net;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>Requests as a proxy on the node's machine forwards them, to a node without an admin token.</summary>
+/// <summary>Requests as a proxy on the node's machine forwards them, to a loopback node without users or tokens.</summary>
 [Collection(SharedCluster.Name)]
 public sealed class ReverseProxyTests(SharedCluster shared)
 {
@@ -13,19 +13,27 @@ public sealed class ReverseProxyTests(SharedCluster shared)
     [InlineData("X-Real-IP", "192.0.2.7")]
     [InlineData("Forwarded", "for=192.0.2.7")]
     [InlineData("Via", "1.1 proxy")]
+    [InlineData("Host", "10.1.2.3:8080")]
+    [InlineData("Host", "n1")]
     public async Task Forwarded_request_should_not_count_as_local(string name, string value)
     {
         Assert.Equal(HttpStatusCode.Forbidden, (await shared.Http.GetAsync("/cluster/status", (name, value))).Status);
         Assert.Equal(HttpStatusCode.Forbidden, (await shared.Http.PostAsync("/cluster/moves:resume", "", (name, value))).Status);
-        Assert.Equal(HttpStatusCode.NotFound, (await shared.Http.GetAsync("/kv/proxy/none", (name, value))).Status);
+        Assert.Equal(HttpStatusCode.Forbidden, (await shared.Http.GetAsync("/kv?prefix=", (name, value))).Status);
+        var put = await shared.Http.PutAsync("/kv/proxy/none", "x", (name, value));
+        Assert.Equal(HttpStatusCode.Forbidden, put.Status);
+        Assert.Contains("akkakv.security.allow-anonymous", put.Message, StringComparison.Ordinal);
+        Assert.Empty((await shared.Http.GetAsync("/whoami", (name, value))).Json.GetProperty("grants").EnumerateArray());
+        Assert.Equal(HttpStatusCode.OK, (await shared.Http.GetAsync("/health/ready", (name, value))).Status);
     }
 
     [Fact]
-    public async Task Http_1_0_request_should_read_the_cluster_state_but_not_change_it()
+    public async Task Http_1_0_request_should_not_count_as_local()
     {
         using var http = new HttpClient { BaseAddress = shared.Http.Address, DefaultRequestVersion = HttpVersion.Version10 };
-        Assert.Equal(HttpStatusCode.OK, (await http.GetAsync(new Uri("/cluster/status", UriKind.Relative))).StatusCode);
-        Assert.Equal(HttpStatusCode.Forbidden, (await http.PostAsync(new Uri("/cluster/moves:resume", UriKind.Relative), null)).StatusCode);
+        Assert.Equal(HttpStatusCode.Forbidden, (await http.GetAsync(new Uri("/cluster/status", UriKind.Relative))).StatusCode);
+        Assert.Equal(HttpStatusCode.Forbidden, (await http.GetAsync(new Uri("/kv/proxy/none", UriKind.Relative))).StatusCode);
+        Assert.Equal(HttpStatusCode.OK, (await http.GetAsync(new Uri("/health/ready", UriKind.Relative))).StatusCode);
     }
 
     [Theory]

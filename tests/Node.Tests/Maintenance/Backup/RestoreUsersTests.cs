@@ -10,13 +10,27 @@ public sealed class RestoreUsersTests
     [Fact]
     public void Cluster_without_users_should_receive_them_but_keep_its_mode()
     {
-        var request = Request(Source, overwrite: true);
+        var request = Request(Source with { Access = Source.Access.WithMode(AccessMode.Permissive) }, overwrite: true);
 
         var policy = RestoreUsers.Of(Ring(), request);
 
         Assert.Equal(AccessMode.Off, policy.Mode);
         Assert.Equal(["app", "root"], RestoreUsers.Restored(policy, request));
-        Assert.Contains("enforced access control", Assert.Single(RestoreUsers.Warnings(policy, request)), StringComparison.Ordinal);
+        Assert.Empty(RestoreUsers.Warnings(policy, request));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("app/")]
+    public void Protected_backup_should_be_restored_only_to_a_cluster_that_enforces_access_control(string prefix)
+    {
+        Assert.Contains("'akkakv user init NAME'", Assert.Throws<RingChangeException>(() => Begin(AccessPolicy.Empty)).Message, StringComparison.Ordinal);
+        var permissive = Assert.Throws<RingChangeException>(() => Begin(Policy(AccessMode.Permissive, "root")));
+        Assert.Contains("'akkakv user mode enforced'", permissive.Message, StringComparison.Ordinal);
+        Assert.Equal(AccessMode.Enforced, Begin(Policy(AccessMode.Enforced)).Access.Mode);
+
+        RingDocument Begin(AccessPolicy target) =>
+            RestoreRing.Of(Ring() with { Access = target }, Request(Source, prefix: prefix), TakenAt, minimumToken: 1);
     }
 
     [Fact]

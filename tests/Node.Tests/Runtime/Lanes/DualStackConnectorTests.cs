@@ -41,7 +41,7 @@ public sealed class DualStackConnectorTests
         var (akka, lanes) = (LoopbackPorts.Reserve(), LoopbackPorts.Reserve());
         await using var node = new TestNode("n1", directory.Path, akka, [akka], OneNode.Hocon + FormattableString.Invariant($$"""
             akkakv.remote { host = "*", public-host = "127.0.0.1" }
-            akkakv { http.host = "*", lanes.port = {{lanes}}, security.allow-plaintext = on }
+            akkakv { http.host = "*", lanes.port = {{lanes}}, security { allow-plaintext = on, allow-anonymous = on } }
             """));
         await node.StartAndServeAsync();
 

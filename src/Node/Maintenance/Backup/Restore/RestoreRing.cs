@@ -19,6 +19,7 @@ internal static class RestoreRing
             throw new RingChangeException("A restore cannot begin while partitions are moving. Wait until 'akkakv cluster moves' is done.");
         if (ring.DeferredRules is not null)
             throw new RingChangeException("A restore cannot begin while strong keys are becoming ordinary. Retry when that is done.");
+        RestoreUsers.RequireProtection(ring, request);
         RestoreUsers.RequireFeatures(ring, request);
         var next = ring.Needing(NodeFeature.Restore) with
         {

@@ -4,8 +4,9 @@ namespace AkkaKv.Node;
 
 /// <summary>Decides which of a backup's users are restored. Pure.</summary>
 /// <remarks>
-/// A restore never changes the access mode or an existing user, so it cannot lock anyone out. It adds users only to a cluster that has
-/// none, or to a new and empty one. Anywhere else, a missing user may have been removed on purpose.
+/// A restore never changes the access mode or an existing user, so it cannot lock anyone out. It is refused instead if it would publish
+/// protected keys. It adds users only to a cluster that has none, or to a new and empty one. Anywhere else, a missing user may have been
+/// removed on purpose.
 /// </remarks>
 internal static class RestoreUsers
 {
@@ -23,6 +24,16 @@ internal static class RestoreUsers
             Users = [.. policy.Users.Concat(missing).OrderBy(user => user.Name, StringComparer.Ordinal)],
             Revocations = revocations,
         };
+    }
+
+    /// <summary>Rejects a restore that would let anonymous clients use keys that required a login.</summary>
+    public static void RequireProtection(RingDocument ring, RestoreRequest request)
+    {
+        if (request.Source.Access.Mode != AccessMode.Enforced || ring.Access.Mode == AccessMode.Enforced) return;
+        var command = ring.Access.Users.IsEmpty ? "akkakv user init NAME" : "akkakv user mode enforced";
+        throw new RingChangeException(
+            "The backup's cluster enforced access control, but this one does not, so anyone could use the restored keys. "
+            + $"Run '{command}', and then restore as an administrator.");
     }
 
     /// <summary>Rejects a restore whose revocations or rate limits the ring cannot store yet.</summary>
@@ -47,12 +58,6 @@ internal static class RestoreUsers
         {
             yield return $"These users of the backup were not restored, because this cluster has its own: {string.Join(", ", names)}. "
                 + "Review them with 'akkakv user list'.";
-        }
-
-        if (backup.Mode == AccessMode.Enforced && policy.Mode != AccessMode.Enforced)
-        {
-            yield return "The backup's cluster enforced access control, but this one does not, so anyone who reaches it can use the "
-                + "restored keys. Enforce it with 'akkakv user mode'.";
         }
     }
 
