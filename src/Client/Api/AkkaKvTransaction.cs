@@ -51,7 +51,7 @@ public sealed class AkkaKvTransaction
         await _buffer.UpdateAsync(keyBytes, current =>
         {
             var value = Decode<T>(current);
-            var origins = current is null ? ItemOrigins.None : ItemOrigins.Of(_options.Serializer, value);
+            var origins = current is null ? ObjectOrigins.None : ObjectOrigins.Of(_options.Serializer, value);
             changed = change(value);
             var put = WithValue(keyBytes, current, origins, changed);
             return timeToLive is null ? put : put with { TimeToLive = timeToLive, ExpiresAtUnixMilliseconds = null };
@@ -83,7 +83,7 @@ public sealed class AkkaKvTransaction
     private T? Decode<T>(Put? value) =>
         value is null ? default : ValueCodec.Decode<T>(_options.Serializer, value.Key, value.Value.ToArray(), value.ContentType);
 
-    private Put WithValue<T>(ReadOnlyMemory<byte> key, Put? current, ItemOrigins origins, T value)
+    private Put WithValue<T>(ReadOnlyMemory<byte> key, Put? current, ObjectOrigins origins, T value)
     {
         var (bytes, contentType) = ValueUpdate.Encode(_options.Serializer, current, origins, value);
         if (current is null) return new Put(key, bytes.ToArray()) { ContentType = contentType };

@@ -32,7 +32,7 @@ internal sealed class JsonTree
 
     public JsonValueKind Kind { get; }
 
-    /// <summary>The same number for the earlier and the later form of an item (<see cref="ItemOrigins"/>); null if unknown.</summary>
+    /// <summary>The same number for the earlier and the later form of an object (<see cref="ObjectOrigins"/>); null if unknown.</summary>
     public int? Origin { get; set; }
 
     /// <summary>The members of an object, with distinct names; empty for other kinds.</summary>

@@ -7,21 +7,15 @@ namespace AkkaKv.Protocol;
 /// <c>before</c> and <c>after</c> are the application's value as its serializer writes it, before and after the update function. Both lack
 /// the members that the type does not know, so their difference leaves those alone.
 /// </remarks>
-internal static class DocumentPatch
+internal sealed class DocumentPatch
 {
+    private readonly StoredObjects _objects;
+
+    private DocumentPatch(StoredObjects objects) => _objects = objects;
+
     /// <summary>Returns <paramref name="stored"/> itself if nothing has changed.</summary>
-    public static JsonTree Apply(JsonTree stored, JsonTree? before, JsonTree after, JsonShape shape)
-    {
-        if (after.IsEquivalentTo(before)) return stored;
-        if (stored.Kind != after.Kind) return after;
-        before ??= KnownPartOf(stored, shape);
-        return after.Kind switch
-        {
-            JsonValueKind.Object => ApplyToObject(stored, before, after, shape),
-            JsonValueKind.Array => ApplyToArray(stored, before, after, shape.Item),
-            _ => after,
-        };
-    }
+    public static JsonTree Apply(JsonTree stored, JsonTree? before, JsonTree after, JsonShape shape) =>
+        new DocumentPatch(new StoredObjects(stored, before)).ApplyToValue(stored, before, after, shape);
 
     /// <summary>The document without the members that the type skips.</summary>
     public static JsonTree KnownPartOf(JsonTree stored, JsonShape shape) => stored.Kind switch
@@ -32,7 +26,35 @@ internal static class DocumentPatch
         _ => stored,
     };
 
-    private static JsonTree ApplyToObject(JsonTree stored, JsonTree before, JsonTree after, JsonShape shape)
+    private JsonTree ApplyToValue(JsonTree stored, JsonTree? before, JsonTree after, JsonShape shape)
+    {
+        if (before?.Origin != after.Origin && _objects.Find(after) is { } moved) (stored, before) = moved;
+        if (after.IsEquivalentTo(before)) return stored;
+        if (stored.Kind != after.Kind) return Added(after, shape);
+        before ??= KnownPartOf(stored, shape);
+        return after.Kind switch
+        {
+            JsonValueKind.Object => ApplyToObject(stored, before, after, shape),
+            JsonValueKind.Array => ApplyToArray(stored, before, after, shape.Item),
+            _ => after,
+        };
+    }
+
+    /// <summary>A value in a new place. The objects that were moved into it bring their unknown members along.</summary>
+    private JsonTree Added(JsonTree after, JsonShape shape)
+    {
+        if (_objects.Find(after) is var (stored, before)) return ApplyToValue(stored, before, after, shape);
+        return after.Kind switch
+        {
+            JsonValueKind.Object => JsonTree.ObjectOf(after.Members.Select(member => Added(member, shape))),
+            JsonValueKind.Array => JsonTree.ArrayOf(after.Items.Select(item => Added(item, shape.Item))),
+            _ => after,
+        };
+    }
+
+    private JsonMember Added(JsonMember member, JsonShape owner) => member with { Value = Added(member.Value, owner.Member(member.Name)) };
+
+    private JsonTree ApplyToObject(JsonTree stored, JsonTree before, JsonTree after, JsonShape shape)
     {
         if (!shape.IsObject || shape.Contract!.Options.PropertyNameCaseInsensitive) stored = MatchInAnyCase(stored, before, after);
         var members = new List<JsonMember>();
@@ -42,12 +64,13 @@ internal static class DocumentPatch
             // A dictionary has no unknown keys. One that it writes in another notation is added below.
             var isUnknown = old is null && !shape.IsDictionary;
             if (after[member.Name] is { } value)
-                members.Add(member with { Value = Apply(member.Value, old, value, shape.Member(member.Name)) });
+                members.Add(member with { Value = ApplyToValue(member.Value, old, value, shape.Member(member.Name)) });
             else if (isUnknown) members.Add(member);
         }
 
         var added = after.Members.Where(member => stored[member.Name] is null)
             .Where(member => shape.IsDictionary || !member.Value.IsEquivalentTo(before[member.Name]))
+            .Select(member => Added(member, shape))
             .ToLookup(member => shape.IsMetadata(member.Name));
         return JsonTree.ObjectOf([.. added[true], .. members, .. added[false]]);
     }
@@ -75,7 +98,7 @@ internal static class DocumentPatch
         return JsonTree.ObjectOf(members);
     }
 
-    private static JsonTree ApplyToArray(JsonTree stored, JsonTree before, JsonTree after, JsonShape itemShape)
+    private JsonTree ApplyToArray(JsonTree stored, JsonTree before, JsonTree after, JsonShape itemShape)
     {
         // A set may have reordered the stored items.
         var storedIndexes = ItemPairing.Pair(stored.Items, before.Items, (_, _) => true);
@@ -83,13 +106,13 @@ internal static class DocumentPatch
             storedIndexes[old] is not { } source || !IsReplaced(stored.Items[source], before.Items[old], after.Items[index]));
         return JsonTree.ArrayOf(after.Items.Select((item, index) => beforeIndexes[index] is { } old && storedIndexes[old] is { } source
             ? ApplyToItem(stored.Items[source], before.Items[old], item, itemShape)
-            : item));
+            : Added(item, itemShape)));
     }
 
-    private static JsonTree ApplyToItem(JsonTree stored, JsonTree before, JsonTree after, JsonShape shape)
+    private JsonTree ApplyToItem(JsonTree stored, JsonTree before, JsonTree after, JsonShape shape)
     {
         var isAmbiguous = MayBeAnotherItem(before, after) && !KnownPartOf(stored, shape).IsEquivalentTo(stored);
-        if (!isAmbiguous) return Apply(stored, before, after, shape);
+        if (!isAmbiguous) return ApplyToValue(stored, before, after, shape);
         throw new NotSupportedException(
             $"A stored array item has members that {shape.Contract!.Type} lacks, and the update does not show whether it was edited or "
             + "replaced. Nothing was changed. Give that type an Id or a [JsonExtensionData] property, or remove and add the items in two "

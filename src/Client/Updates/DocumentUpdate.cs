@@ -9,8 +9,8 @@ namespace AkkaKv.Protocol;
 /// </remarks>
 /// <param name="serializer">A serializer that writes JSON.</param>
 /// <param name="newValue">The function's result.</param>
-/// <param name="origins">The items of its argument.</param>
-internal sealed class DocumentUpdate<T>(AkkaKvSerializer serializer, T newValue, ItemOrigins origins)
+/// <param name="origins">The objects of its argument.</param>
+internal sealed class DocumentUpdate<T>(AkkaKvSerializer serializer, T newValue, ObjectOrigins origins)
 {
     private readonly JsonValueSerializer? _builtIn = serializer as JsonValueSerializer;
 
@@ -39,10 +39,10 @@ internal sealed class DocumentUpdate<T>(AkkaKvSerializer serializer, T newValue,
 
     private JsonTree Patch(JsonTree stored, JsonTree? before, JsonTree after, ReadOnlyMemory<byte> updated)
     {
-        if (origins != ItemOrigins.None && before is not null)
+        if (origins != ObjectOrigins.None && before is not null)
         {
             var oldValue = serializer.Deserialize<T>(stored.ToUtf8().Span);
-            origins.Mark(ItemWalk.ItemsOf(oldValue, Shape, before), ItemWalk.ItemsOf(newValue, Shape, after));
+            origins.Mark(ObjectWalk.ObjectsOf(oldValue, Shape, before), ObjectWalk.ObjectsOf(newValue, Shape, after));
         }
 
         var patched = DocumentPatch.Apply(stored, before, after, Shape);

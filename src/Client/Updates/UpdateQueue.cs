@@ -50,7 +50,7 @@ internal sealed class UpdateQueue(IAkkaKvClient client)
             cancellationToken.ThrowIfCancellationRequested();
             var current = Decode(read, previous);
             var value = Merge(current);
-            var origins = current is null ? ItemOrigins.None : ItemOrigins.Of(serializer, value);
+            var origins = current is null ? ObjectOrigins.None : ObjectOrigins.Of(serializer, value);
             result = decide(value, new AkkaKvUpdate<T>(current is not null, value))
                 ?? throw new InvalidOperationException("The update function returned null. Return the result of Put, Delete or Abort.");
             if (result.Action == AkkaKvUpdateAction.Abort)

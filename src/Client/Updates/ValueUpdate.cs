@@ -7,7 +7,7 @@ internal static class ValueUpdate
 {
     /// <summary>Encodes the result of a function whose argument came from one value, or from none.</summary>
     public static (ReadOnlyMemory<byte> Bytes, string ContentType) Encode<T>(
-        AkkaKvSerializer serializer, Put? stored, ItemOrigins origins, T value)
+        AkkaKvSerializer serializer, Put? stored, ObjectOrigins origins, T value)
     {
         if (stored is null) return ValueCodec.Encode(serializer, value);
         return WriteInto([VersionOf(stored)], serializer, origins, value, onConflict: _ => { });
@@ -16,12 +16,12 @@ internal static class ValueUpdate
     /// <summary>Encodes the result of a function whose argument was <paramref name="merged"/> from siblings.</summary>
     /// <exception cref="AkkaKvSiblingsException">They differ in a member that the type lacks, and the merge chose none of them.</exception>
     public static (ReadOnlyMemory<byte> Bytes, string ContentType) Encode<T>(
-        AkkaKvSerializer serializer, DecodedSiblings<T> siblings, T? merged, ItemOrigins origins, T value)
+        AkkaKvSerializer serializer, DecodedSiblings<T> siblings, T? merged, ObjectOrigins origins, T value)
     {
         var chosen = Array.FindLastIndex(siblings.Values, one => RuntimeHelpers.Equals(one, merged));
         var stored = Enumerable.Range(0, siblings.Versions.Length).OrderByDescending(index => (index == chosen, index))
             .Select(index => siblings.Versions[index]).ToList();
-        return WriteInto(stored, serializer, stored.Count == 1 ? origins : ItemOrigins.None, value, member =>
+        return WriteInto(stored, serializer, stored.Count == 1 ? origins : ObjectOrigins.None, value, member =>
         {
             if (chosen >= 0) return;
             throw siblings.Conflict(
@@ -35,7 +35,7 @@ internal static class ValueUpdate
 
     /// <summary>The stored values are in order of precedence.</summary>
     private static (ReadOnlyMemory<byte> Bytes, string ContentType) WriteInto<T>(
-        List<VersionedValue> stored, AkkaKvSerializer serializer, ItemOrigins origins, T value, Action<string> onConflict)
+        List<VersionedValue> stored, AkkaKvSerializer serializer, ObjectOrigins origins, T value, Action<string> onConflict)
     {
         var first = stored[0];
         var isHash = HashValue.IsHash(first.ContentType);

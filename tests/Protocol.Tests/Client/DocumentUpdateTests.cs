@@ -78,6 +78,20 @@ public sealed partial class DocumentUpdateTests
     }
 
     [Fact]
+    public async Task Unknown_members_should_follow_their_object_to_another_place()
+    {
+        await AssertUpdateAsync<Cart>(
+            $"{{'lines':{Lines},'saved':[]}}", $"{{'lines':[{Milk}],'saved':[{Tea}]}}", cart => cart with { Lines = [cart.Lines[1]], Saved = [cart.Lines[0]] });
+        await AssertUpdateAsync<Cart>(
+            $"{{'lines':[{Tea}],'x':1}}", "{'lines':[],'x':1,'saved':[{'sku':'tea','count':5,'wrap':'red'}]}",
+            cart => cart with { Lines = [], Saved = [cart.Lines[0] with { Count = 5 }] });
+        await AssertUpdateAsync<Cart>(
+            $"{{'lines':[{Tea}],'next':{Milk}}}", $"{{'lines':[{Milk}],'next':{Tea}}}", cart => cart with { Lines = [cart.Next!], Next = cart.Lines[0] });
+        await AssertUpdateAsync<Dictionary<string, Line>>(
+            $"{{'a':{Tea},'b':{Milk}}}", $"{{'a':{Milk},'c':{Tea}}}", lines => new() { ["a"] = lines["b"], ["c"] = lines["a"] });
+    }
+
+    [Fact]
     public async Task Similar_items_should_be_told_apart_by_identity()
     {
         await AssertUpdateAsync<List<Line>>(
@@ -247,6 +261,8 @@ public sealed partial class DocumentUpdateTests
     }
 
     private sealed record Order(string? CustomerId, string? Status, Address? ShipTo, List<Line>? Lines);
+
+    private sealed record Cart(List<Line> Lines, List<Line>? Saved, Line? Next);
 
     private sealed record Address(string City);
 

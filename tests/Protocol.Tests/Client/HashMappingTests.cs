@@ -74,7 +74,7 @@ public sealed class HashMappingTests
     private static T Read<T>(string hash) => ValueCodec.Decode<T>(Serializer, default, Encoding.UTF8.GetBytes(hash), HashValue.ContentType);
 
     private static string Write<T>(T value, string hash) =>
-        Encoding.UTF8.GetString(ValueUpdate.Encode(Serializer, new Put("k", hash) { ContentType = HashValue.ContentType }, ItemOrigins.None, value).Bytes.Span);
+        Encoding.UTF8.GetString(ValueUpdate.Encode(Serializer, new Put("k", hash) { ContentType = HashValue.ContentType }, ObjectOrigins.None, value).Bytes.Span);
 
     private sealed record User(
         string? Name, int Visits, double? Score, bool Admin, Level Level, List<string>? Tags, byte[]? Photo, DateOnly? Born);

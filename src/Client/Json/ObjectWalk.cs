@@ -3,28 +3,28 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace AkkaKv.Protocol;
 
-/// <summary>An object in one of a value's collections.</summary>
+/// <summary>An object within a value.</summary>
 /// <param name="Value">The object.</param>
 /// <param name="Parts">The strings and other objects that it refers to.</param>
 /// <param name="Json">Its JSON; null if that was not given or lacks it.</param>
-internal sealed record CollectionItem(object Value, List<object> Parts, JsonTree? Json);
+internal sealed record WalkedObject(object Value, List<object> Parts, JsonTree? Json);
 
-/// <summary>Finds the objects in a value's collections, at any depth, in the order in which the serializer writes them.</summary>
-internal sealed class ItemWalk
+/// <summary>Finds the objects of a value, at any depth, in the order in which the serializer writes them.</summary>
+internal sealed class ObjectWalk
 {
     private const int MaximumDepth = 64;
 
-    private readonly List<CollectionItem> _items = [];
+    private readonly List<WalkedObject> _objects = [];
     private readonly HashSet<object> _ancestors = new(ReferenceEqualityComparer.Instance);
 
     /// <summary>Returns nothing if one of the application's getters throws.</summary>
-    public static List<CollectionItem> ItemsOf(object? value, JsonShape shape, JsonTree? json)
+    public static List<WalkedObject> ObjectsOf(object? value, JsonShape shape, JsonTree? json)
     {
-        var walk = new ItemWalk();
+        var walk = new ObjectWalk();
         try
         {
-            walk.Visit(value, shape, json, isItem: false);
-            return walk._items;
+            walk.Visit(value, shape, json);
+            return walk._objects;
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
@@ -32,27 +32,27 @@ internal sealed class ItemWalk
         }
     }
 
-    private void Visit(object? value, JsonShape shape, JsonTree? json, bool isItem)
+    private void Visit(object? value, JsonShape shape, JsonTree? json)
     {
         if (value is null || shape.Contract is not { Kind: not JsonTypeInfoKind.None } contract) return;
         if (_ancestors.Count == MaximumDepth || !_ancestors.Add(value)) return;
-        if (shape.IsObject) VisitObject(value, contract, json, isItem);
+        if (shape.IsObject) VisitObject(value, contract, json);
         else if (shape.IsDictionary) VisitEach((value as IDictionary)?.Values, shape.Item, json?.Members.Select(member => member.Value));
         else VisitEach(value as IEnumerable, shape.Item, json?.Items);
         _ancestors.Remove(value);
     }
 
-    private void VisitObject(object value, JsonTypeInfo contract, JsonTree? json, bool isItem)
+    private void VisitObject(object value, JsonTypeInfo contract, JsonTree? json)
     {
         if (contract.PolymorphismOptions?.DerivedTypes.Any(derived => derived.DerivedType == value.GetType()) == true)
             contract = contract.Options.GetTypeInfo(value.GetType());
         List<object> parts = [];
-        if (isItem) _items.Add(new CollectionItem(value, parts, json));
+        _objects.Add(new WalkedObject(value, parts, json));
         foreach (var property in contract.Properties)
         {
             if (property.Get?.Invoke(value) is not { } member) continue;
             if (member is not ValueType) parts.Add(member);
-            if (member is not string) Visit(member, new JsonShape(contract).Member(property.Name), json?[property.Name], isItem: false);
+            if (member is not string) Visit(member, new JsonShape(contract).Member(property.Name), json?[property.Name]);
         }
     }
 
@@ -60,6 +60,6 @@ internal sealed class ItemWalk
     {
         if (values is null || shape.Contract is not { Kind: not JsonTypeInfoKind.None }) return;
         var trees = new Queue<JsonTree>(json ?? []);
-        foreach (var value in values) Visit(value, shape, trees.TryDequeue(out var tree) ? tree : null, isItem: true);
+        foreach (var value in values) Visit(value, shape, trees.TryDequeue(out var tree) ? tree : null);
     }
 }
