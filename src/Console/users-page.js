@@ -16,7 +16,7 @@ const RIGHTS = { read: 'Read', write: 'Read and write', admin: 'Read, write and 
 
 const COMMANDS = [
   ['Add a user', 'akkakv user add NAME'],
-  ['Grant a right', 'akkakv user grant NAME read|write|admin [PREFIX]'],
+  ['Grant a right', 'akkakv user grant NAME read|write|admin PREFIX|--all'],
   ['Change the mode', 'akkakv user mode off|permissive|enforced'],
 ];
 

@@ -38,7 +38,7 @@ internal static class UserCommand
     {
         var name = NameArgument();
         var command = new Command(
-            "init", "Add the first administrator, and enforce access control if the cluster does not yet.")
+            "init", "Add the first administrator. This also enforces access control, if the cluster does not yet.")
         {
             name,
         };
@@ -155,25 +155,32 @@ internal static class UserCommand
         right.AcceptOnlyFromAmong("read", "write", "admin");
         var prefix = new Argument<string?>("PREFIX")
         {
-            Description = "The key prefix, matched literally [default: all keys]",
+            Description = "The key prefix, matched literally",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var isBase64 = new Option<bool>("--prefix64") { Description = "PREFIX is base64, for keys that are not text" };
+        var all = new Option<bool>("--all") { Description = "Select all keys instead of a prefix" };
         return Change(
-            new Command(verb, description) { name, right, prefix, isBase64 }, terminal,
+            new Command(verb, description) { name, right, prefix, isBase64, all }, terminal,
             (parsed, _) =>
             {
-                var bytes = PrefixOf(parsed.GetValue(prefix), parsed.GetValue(isBase64));
+                var target = $"users:{verb}?name={Encode(parsed.GetRequiredValue(name))}&right={parsed.GetRequiredValue(right)}";
+                if (parsed.GetValue(all))
+                {
+                    return parsed.GetValue(prefix) is null
+                        ? Task.FromResult(Post($"{target}&all=true"))
+                        : throw CliException.Usage("PREFIX and --all cannot be combined.", "Omit one of them.");
+                }
+
+                var bytes = PrefixOf(parsed.GetValue(prefix) ?? "", parsed.GetValue(isBase64));
                 if (verb == "grant" && !parsed.GetValue(isBase64))
                 {
                     Wildcards.Warn(
                         bytes, terminal,
-                        "A grant covers every key that begins with PREFIX, or all keys without it. `akkakv user revoke` removes a grant.");
+                        "A grant covers every key that begins with PREFIX, or all keys with --all. `akkakv user revoke` removes a grant.");
                 }
 
-                return Task.FromResult(Post(
-                    $"users:{verb}?name={Encode(parsed.GetRequiredValue(name))}&right={parsed.GetRequiredValue(right)}"
-                    + $"&prefix={KvRequest.PercentEncode(bytes)}"));
+                return Task.FromResult(Post($"{target}&prefix={KvRequest.PercentEncode(bytes)}"));
             },
             (parsed, response) =>
             {
@@ -182,15 +189,14 @@ internal static class UserCommand
             });
     }
 
-    private static byte[] PrefixOf(string? text, bool isBase64)
+    private static byte[] PrefixOf(string text, bool isBase64)
     {
-        if (text is null) return [];
         try
         {
-            // An empty argument often comes from an unset variable, and would select all keys.
+            // A missing or empty argument often comes from an unset variable, and would select all keys.
             return (isBase64 ? Convert.FromBase64String(text) : Encoding.UTF8.GetBytes(text)) is { Length: > 0 } prefix
                 ? prefix
-                : throw CliException.Usage("PREFIX is empty.", "Omit it to select all keys.");
+                : throw CliException.Usage("PREFIX is missing or empty.", "Pass a prefix, or --all to select all keys.");
         }
         catch (FormatException)
         {

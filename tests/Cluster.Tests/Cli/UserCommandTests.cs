@@ -24,11 +24,13 @@ public sealed class UserCommandTests
         var root = new CliRun.Setting { Environment = { ["AKKAKV_USER"] = "root", ["AKKAKV_PASSWORD"] = "root: pässword " } };
         var app = new CliRun.Setting { Environment = { ["AKKAKV_USER"] = "app", ["AKKAKV_PASSWORD_FILE"] = folder.Write("app", "app password") } };
 
-        await FailsAsync("akkakv user grant NAME admin", anonymous, "user", "mode", "enforced");
+        await FailsAsync("akkakv user grant NAME admin --all", anonymous, "user", "mode", "enforced");
         await FailsAsync("no valid client certificate for 'root'", anonymous, "user", "init", "root", "--no-password");
         await PrintsAsync("Added the user root.", anonymous, "user", "add", "root", "--password-file", file);
         await PrintsAsync("Added the user app.", anonymous, "user", "add", "app");
-        await PrintsAsync("root now has admin on all keys.", anonymous, "user", "grant", "root", "admin");
+        await PrintsAsync("root now has admin on all keys.", anonymous, "user", "grant", "root", "admin", "--all");
+        await PrintsAsync("app now has read on all keys.", anonymous, "user", "grant", "app", "read", "--all");
+        await PrintsAsync("app now has no rights.", anonymous, "user", "revoke", "app", "read", "--all");
         await PrintsAsync("app now has write on 'a&b+/'.", anonymous, "user", "grant", "app", "write", "a&b+/");
         await PrintsAsync("Access control is permissive.", anonymous, "user", "mode", "permissive");
         await PrintsAsync("", anonymous, "put", "a", "1");
@@ -89,7 +91,12 @@ public sealed class UserCommandTests
     }
 
     [Theory]
-    [InlineData("PREFIX is empty", "", "user", "grant", "app", "read", "")]
+    [InlineData("PREFIX is missing or empty", "", "user", "grant", "app", "read", "")]
+    [InlineData("PREFIX is missing or empty", "", "user", "grant", "app", "write")]
+    [InlineData("PREFIX is missing or empty", "", "user", "grant", "app", "write", "--prefix64")]
+    [InlineData("PREFIX is missing or empty", "", "user", "grant", "app", "write", " ", "--prefix64")]
+    [InlineData("PREFIX is missing or empty", "", "user", "revoke", "app", "write")]
+    [InlineData("cannot be combined", "", "user", "grant", "app", "write", "cart/", "--all")]
     [InlineData("There is no password in standard input", "", "user", "add", "app")]
     [InlineData("cannot be combined", "", "user", "add", "app", "--no-password", "--password-file", "file")]
     [InlineData("AKKAKV_USER is set, but its password is not", "app", "get", "a")]

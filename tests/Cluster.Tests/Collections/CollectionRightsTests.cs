@@ -85,7 +85,7 @@ public sealed class CollectionRightsTests(CollectionNodes nodes) : IDisposable
         var file = _folder.Write("password", Password);
         string[][] commands =
         [
-            ["add", "root", "--password-file", file], ["grant", "root", "admin"], ["add", "app", "--password-file", file],
+            ["add", "root", "--password-file", file], ["grant", "root", "admin", "--all"], ["add", "app", "--password-file", file],
             ["grant", "app", "read", "redis/0/read:"], ["grant", "app", "write", "redis/0/own:"], ["mode", "enforced"],
         ];
         foreach (var command in commands) await cluster.JsonAsync(["user", .. command]);

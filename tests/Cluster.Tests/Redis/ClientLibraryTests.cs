@@ -58,7 +58,7 @@ public sealed class ClientLibraryTests(RedisNodes nodes)
         var password = folder.Write("password", "correct horse battery");
         string[][] commands =
         [
-            ["add", "root", "--password-file", password], ["grant", "root", "admin"],
+            ["add", "root", "--password-file", password], ["grant", "root", "admin", "--all"],
             ["add", "app", "--password-file", password], ["grant", "app", "write", "redis/0/"],
             ["grant", "app", "write", "redis/channels/"], ["mode", "enforced"],
         ];

@@ -118,7 +118,7 @@ public sealed class RedisImportTests(RedisImportTests.Target target) : IClassFix
         await File.WriteAllTextAsync(folder["password"], "correct horse battery");
         string[][] commands =
         [
-            ["add", "root", "--password-file", folder["password"]], ["grant", "root", "admin"],
+            ["add", "root", "--password-file", folder["password"]], ["grant", "root", "admin", "--all"],
             ["add", "app", "--password-file", folder["password"]], ["grant", "app", "write", "redis/0/allowed"], ["mode", "enforced"],
         ];
         foreach (var command in commands) await cluster.JsonAsync(["user", .. command]);

@@ -185,7 +185,7 @@ public sealed class ReleasedNodesTests
         // The released client has not logged in. Its open lanes get an error that it can decode, and that it does not retry.
         async Task EnforcedAccessShouldFailClearlyAsync()
         {
-            foreach (var route in new[] { "users:add?name=root", "users:grant?name=root&right=admin&prefix=", "access:mode?mode=enforced" })
+            foreach (var route in new[] { "users:add?name=root", "users:grant?name=root&right=admin&all=true", "access:mode?mode=enforced" })
             {
                 using var body = JsonContent.Create(new { password = "open sesame" });
                 using var response = await http.PostAsync(cluster.HttpOf(0, $"/cluster/{route}"), route.Contains("add", StringComparison.Ordinal) ? body : null);

@@ -49,7 +49,7 @@ public sealed class JournalCommandTests : IDisposable
     {
         var strong = strongPrefix.Length > 0 ? $"cluster.consistency.strong = [\"{strongPrefix}\"]" : "";
         await using var cluster = await InProcessCluster.StartAsync(1, strong, adminToken: Token);
-        foreach (var (name, grant) in new[] { ("root", new[] { "admin" }), ("shop", ["write", "akka-persistence/"]) })
+        foreach (var (name, grant) in new[] { ("root", new[] { "admin", "--all" }), ("shop", ["write", "akka-persistence/"]) })
         {
             await cluster.JsonAsync("user", "add", name, "--password-file", _folder.Write("password", "a long password"));
             await cluster.JsonAsync(["user", "grant", name, .. grant]);

@@ -159,9 +159,9 @@ public sealed class RestoreTests : IDisposable
         await using var target = await InProcessCluster.StartAsync(1);
         await source.PutAsync(("app/key", "value"));
         await AddUserAsync(source, "app", "app password", "read", "app/");
-        await AddUserAsync(source, "root", "old password", "admin");
+        await AddUserAsync(source, "root", "old password", "admin", "--all");
         await source.JsonAsync("backup", "create", Target);
-        await AddUserAsync(target, "root", "new password", "admin");
+        await AddUserAsync(target, "root", "new password", "admin", "--all");
         (target.Environment["AKKAKV_USER"], target.Environment["AKKAKV_PASSWORD"]) = ("root", "new password");
         await target.JsonAsync("user", "mode", "permissive");
         await target.JsonAsync("user", "mode", "enforced");

@@ -122,7 +122,8 @@ internal static class AccessEdits
             return $"The users and their grants would exceed {AccessPolicy.MaximumBytes / 1024} KiB. Remove some, or use shorter prefixes.";
         // An admin token does not count, because it is a setting of individual nodes. But a cluster that starts enforced has nothing else.
         return LacksAdmin(policy) && !LacksAdmin(before)
-            ? "Enforced access control needs at least one user with the admin right to all keys. Run 'akkakv user grant NAME admin' first."
+            ? "Enforced access control needs at least one user with the admin right to all keys. "
+                + "Run 'akkakv user grant NAME admin --all' first."
             : null;
     }
 

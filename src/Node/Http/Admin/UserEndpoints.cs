@@ -30,9 +30,9 @@ internal static class UserEndpoints
         Post("/cluster/users:revoke-certificates", (http, target, _) => Task.FromResult(RevokeCertificates(http, target)),
             "revokeCertificates", "Revoke a user's client certificates", () => [Name, IssuedBefore]),
         Post("/cluster/users:grant", (_, target, _) => Task.FromResult(Grant(target)),
-            "grant", "Set a user's right to a prefix", () => [Name, Right.AsRequired(), Prefix]),
+            "grant", "Set a user's right to a prefix", () => [Name, Right.AsRequired(), Prefix, All]),
         Post("/cluster/users:revoke", (_, target, current) => Task.FromResult(Revoke(target, current)),
-            "revoke", "Remove a user's grant for a prefix", () => [Name, Right, Prefix]),
+            "revoke", "Remove a user's grant for a prefix", () => [Name, Right, Prefix, All]),
         Post("/cluster/users:limit", (_, target, _) => Task.FromResult(Limit(target)),
             "limitUser", "Limit the rate at which each node serves a user", () => [Name, Requests, Bytes]),
         new("GET /cluster/access", RouteRule.Viewer,
@@ -59,7 +59,9 @@ internal static class UserEndpoints
 
     private static ApiParameter Right => new("right", "read, write or admin.");
 
-    private static ApiParameter Prefix => Required("prefix", "The key prefix; empty for all keys.");
+    private static ApiParameter Prefix => new("prefix", "The key prefix, which must not be empty. Required unless all is true.");
+
+    private static ApiParameter All => new("all", "true to select all keys instead of a prefix.");
 
     /// <summary>A route that changes the policy. It accepts only the documented parameters.</summary>
     private static HttpRoute Post(
@@ -230,13 +232,20 @@ internal static class UserEndpoints
     private static AccessRight RightIn(RequestTarget target) =>
         AccessNames.ParseRight(target.TextOf("right")) ?? throw new BadHttpInput("'right' must be read, write or admin.");
 
-    private static ImmutableArray<byte> PrefixIn(RequestTarget target) => target.BytesOf("prefix") switch
+    /// <summary>Returns an empty prefix for all keys. A request must ask for them, because an unset variable is empty too.</summary>
+    private static ImmutableArray<byte> PrefixIn(RequestTarget target)
     {
-        null => throw new BadHttpInput("'prefix' is missing. For all keys, send an empty prefix."),
-        { Length: > KeyLimits.MaximumBytes } =>
-            throw new BadHttpInput($"'prefix' exceeds the maximum key length of {KeyLimits.MaximumBytes} bytes."),
-        var prefix => [.. prefix],
-    };
+        var prefix = target.BytesOf(Prefix.Name);
+        if (FlagIn(target, All))
+            return prefix is null ? [] : throw new BadHttpInput("Send either 'prefix' or 'all=true', not both.");
+        return prefix switch
+        {
+            null or [] => throw new BadHttpInput("'prefix' is missing or empty. For all keys, send 'all=true', or use --all in the CLI."),
+            { Length: > KeyLimits.MaximumBytes } =>
+                throw new BadHttpInput($"'prefix' exceeds the maximum key length of {KeyLimits.MaximumBytes} bytes."),
+            _ => [.. prefix],
+        };
+    }
 
     private static async Task<PasswordHash> ReadPasswordAsync(HttpContext http, PasswordHash? like = null)
     {

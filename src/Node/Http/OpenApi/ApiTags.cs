@@ -42,8 +42,8 @@ internal static class ApiTags
         "Access control" => """
             Changes are committed immediately. After 409 for lack of a majority, a change may still take effect.
 
-            /whoami also accepts anonymous callers. Prefixes are encoded like keys. Revoking removes the grant for exactly that prefix; with
-            right, the grant must include that right.
+            /whoami also accepts anonymous callers. A grant needs either a prefix, encoded like a key, or all=true. Revoking removes the
+            grant for exactly that prefix; with right, the grant must include that right.
             """,
         "Restore" => """
             `akkakv backup restore` uses these routes. Each request may go to any node, and may be repeated after 503.

@@ -20,13 +20,12 @@ internal sealed class ClusterUsers
     public async Task EnforceAsync(NodeSlot node, CancellationToken stop)
     {
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = node.HttpAddress };
-        await PostAsync($"users:add?name={Admin}", JsonContent.Create(new { password = Password }));
-        await PostAsync($"users:grant?name={Admin}&right=admin&prefix=");
+        await PostAsync($"users:init?name={Admin}", JsonContent.Create(new { password = Password }));
+        http.DefaultRequestHeaders.Authorization = AdminLogin;
         await PostAsync($"users:add?name={Client}", JsonContent.Create(new { password = Password }));
         foreach (var digit in "0123456789")
             await PostAsync($"users:grant?name={Client}&right=write&prefix={digit}");
         await PostAsync($"users:grant?name={Client}&right=write&prefix=redis/");
-        await PostAsync("access:mode?mode=enforced");
 
         async Task PostAsync(string route, HttpContent? body = null)
         {

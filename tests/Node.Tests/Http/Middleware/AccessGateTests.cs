@@ -237,11 +237,14 @@ public sealed class AccessGateTests : IAsyncLifetime, IAsyncDisposable
             await Http.PostAsync("/cluster/users:add?name=new&password=hunter2", "", Root),
             await Http.PostAsync("/cluster/users:add?name=new", """{"password":hunter2}""", Root),
             await Http.PostAsync("/cluster/users:grant?name=new&right=read", "", Root),
+            await Http.PostAsync("/cluster/users:grant?name=new&right=read&prefix=", "", Root),
+            await Http.PostAsync("/cluster/users:grant?name=new&right=read&prefix=a&all=true", "", Root),
+            await Http.PostAsync("/cluster/users:revoke?name=root&prefix=", "", Root),
             await Http.PostAsync("/cluster/users:remove?name=root", "", Root),
             await Http.PostAsync("/cluster/users:revoke?name=app&right=write&prefix=shared/", "", Root),
             await Http.PutAsync("/kv?key=a&value=hunter2"),
         ];
-        Assert.Equal([200, 400, 400, 400, 409, 409, 401], responses.Select(response => (int)response.Status));
+        Assert.Equal([200, 400, 400, 400, 400, 400, 400, 409, 409, 401], responses.Select(response => (int)response.Status));
         foreach (var route in new[] { "users", "access", "ring", "ring?form=short", "plan?ring=true", "status?figures=now", "events", "config" })
             responses.Add(await Http.GetAsync($"/cluster/{route}", Root));
 
