@@ -59,9 +59,6 @@ internal sealed class RedisSession(RedisServices services, IRedisConnection conn
     /// <summary>The logged-in user, whose rights follow the current policy.</summary>
     public Caller Caller { get; set; } = Caller.Anonymous;
 
-    /// <summary>True if the client sent credentials while access control was off, so that they were ignored.</summary>
-    public bool IsLoginUnverified { get; set; }
-
     /// <summary>True if the client may only log in: it has not done so in enforced mode, or its login has been revoked.</summary>
     public bool NeedsLogin => services.Node.Context.Access.Mode switch
     {
@@ -105,7 +102,7 @@ internal sealed class RedisSession(RedisServices services, IRedisConnection conn
     {
         RaiseResetting();
         Transaction.Reset();
-        (Protocol, Database, Caller, IsLoginUnverified, Client.Name) = (2, 0, Caller.Anonymous, false, "");
+        (Protocol, Database, Caller, Client.Name) = (2, 0, Caller.Anonymous, "");
     }
 
     public void Close()

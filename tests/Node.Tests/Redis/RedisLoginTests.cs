@@ -95,21 +95,22 @@ public sealed class RedisLoginTests
     }
 
     [Fact]
-    public async Task Credentials_should_be_ignored_while_access_control_is_off_and_be_asked_for_again_afterward()
+    public async Task Every_login_should_fail_while_access_control_is_off()
     {
         await using var node = await StartAsync(AccessMode.Off);
         using var client = await node.ConnectAsync();
-        using var anonymous = await node.ConnectAsync();
-        Assert.Equal("Status OK", await client.TextAsync("AUTH", "ann", "anything"));
-        Assert.StartsWith(
-            "Error ERR AUTH <password> called without any password configured", await anonymous.TextAsync("AUTH", "anything"),
-            StringComparison.Ordinal);
+        object[][] logins =
+        [
+            ["AUTH", "anything"], ["AUTH", "default", "anything"], ["AUTH", "ann", TestUsers.Password],
+            ["HELLO", 2, "AUTH", "default", "anything"], ["HELLO", 3, "AUTH", "ann", TestUsers.Password],
+        ];
+        foreach (var login in logins) Assert.Matches("^Error ERR .* access control is off", await client.TextAsync(login));
 
         node.Parts.Context.Access.Use(TestUsers.Policy(AccessMode.Permissive));
 
-        Assert.Equal("", await client.ReadToEndAsync());
-        Assert.Equal("Status PONG", await anonymous.TextAsync("PING"));
-        Assert.Equal(WrongPass, await anonymous.TextAsync("AUTH", "ann", "anything"));
+        Assert.Equal("Status PONG", await client.TextAsync("PING"));
+        Assert.Equal(WrongPass, await client.TextAsync("AUTH", "ann", "anything"));
+        Assert.Equal("Status OK", await client.TextAsync("AUTH", "ann", TestUsers.Password));
     }
 
     [Fact]

@@ -11,8 +11,10 @@ internal static class LoginCommands
 
     private static readonly RespValue WrongPassword = RespValue.Error("WRONGPASS invalid username-password pair or user is disabled.");
 
-    private static readonly RespValue NoPassword = RespValue.Error(
-        "ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?");
+    /// <summary>Begins like the error of Redis, which client libraries recognize.</summary>
+    private static readonly RespValue AccessControlOff = RespValue.Error(
+        "ERR AUTH <password> called without any password configured, because access control is off. "
+        + "Connect without credentials, or turn access control on with 'akkakv user mode'.");
 
     private static readonly RespValue HelloNeedsLogin = RespValue.Error(
         "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH <user> <pass> option can be "
@@ -34,7 +36,6 @@ internal static class LoginCommands
 
     public static ValueTask<RespValue> AuthAsync(RedisSession session, CommandArguments arguments) => arguments.Count switch
     {
-        2 when session.Services.Node.Context.Access.IsOff => new ValueTask<RespValue>(NoPassword),
         2 => LogInAsync(session, DefaultUser, arguments[1]),
         3 => LogInAsync(session, arguments.Excerpt(1), arguments[2]),
         _ => new ValueTask<RespValue>(RedisErrors.Syntax),
@@ -90,7 +91,9 @@ internal static class LoginCommands
         await session.Loop.Resume();
         if (login.Failure is TooManyLogins) return RespValue.Error("TRYAGAIN Too many login attempts. Wait a few seconds, and retry.");
         if (login.Failure is not null) return WrongPassword;
-        (session.Caller, session.IsLoginUnverified) = (login.Caller, login.Caller.Kind == CallerKind.Anonymous);
+        // The password was not checked, and success would make an open listener look protected.
+        if (login.Caller.Kind == CallerKind.Anonymous) return AccessControlOff;
+        session.Caller = login.Caller;
         return RespValue.Ok;
     }
 }

@@ -210,9 +210,6 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
             Abort(Rejection.Timeout);
         else if (login >= timeout || (Session is { IsSubscribed: true, NeedsLogin: true } && !_isEnding))
             Reject(Rejection.Login, LoginCommands.LoginRequired);
-        // The client logs in again when it reconnects.
-        else if (Session.IsLoginUnverified && Access.Mode != AccessMode.Off)
-            Close();
         else if (command >= timeout || input >= shortTimeout)
             Reject(Rejection.Timeout, RespValue.Error("ERR Timed out waiting for the rest of the command (akkakv.redis.client-timeout)."));
         else if (largeWait >= LargeWaitTimeouts * timeout)
@@ -273,7 +270,7 @@ internal sealed class RedisConnection : IRedisConnection, IRedisSocketHandler
     /// <summary>A certificate is the login of a client that has sent no password, also after <c>RESET</c> or a mode change.</summary>
     private void LogInWithCertificate()
     {
-        if (_socket.ClientCertificate is not { } certificate || Session.Caller != Caller.Anonymous || Session.IsLoginUnverified) return;
+        if (_socket.ClientCertificate is not { } certificate || Session.Caller != Caller.Anonymous) return;
         var login = Access.LogIn(certificate, Source);
         Session.Caller = login.Failure is null ? login.Caller : Caller.Rejected;
     }
