@@ -37,6 +37,45 @@ jobs:
           # Every node listens only on loopback, although the setting above asks for all addresses.
           ss --listening --tcp --numeric --no-header '( sport >= :9110 and sport <= :9112 )' | tee "$RUNNER_TEMP/listeners"
           [ "$(grep -cF 127.0.0.1 "$RUNNER_TEMP/listeners")" = 3 ]
+      - name: Check that pbm does not bypass enforced logins
+        shell: bash
+        env:
+          DOTNET_ROLL_FORWARD: Major
+        run: |
+          start() {
+            artifacts/pbm/akkakv dev --data "$RUNNER_TEMP/enforced" --nodes 1 --http-port 8181 --remote-port 4181 --redis-port off \
+              --set petabridge.cmd.port=9210 "$@" &
+            node=$!
+            curl --fail --silent --retry 60 --retry-delay 1 --retry-all-errors http://127.0.0.1:8181/health/ready
+          }
+          stop() { kill "$node"; wait "$node"; }
+          sockets() { ss --tcp --numeric --no-header state "$1" '( sport = :9210 )' | wc -l; }
+          until_closed() {
+            for _ in $(seq 30); do
+              [ "$(sockets listening)" = 0 ] && [ "$(sockets established)" = 0 ] && return
+              sleep 1
+            done
+            return 1
+          }
+          trap 'kill "$node" || true' EXIT
+
+          # Enforcement closes the listener and an open connection, and the node keeps running.
+          start
+          pbm 127.0.0.1:9210 cluster show
+          exec 3<>/dev/tcp/127.0.0.1/9210
+          echo 'a long password' | artifacts/pbm/akkakv user init root --server http://127.0.0.1:8181
+          until_closed
+          exec 3>&-
+          curl --fail --silent http://127.0.0.1:8181/health/ready
+          grep -F 'Petabridge.Cmd is not served, because' "$RUNNER_TEMP/enforced/dev.log"
+          stop
+
+          start
+          [ "$(sockets listening)" = 0 ]
+          stop
+
+          start --set akkakv.security.allow-pbm=on
+          pbm 127.0.0.1:9210 kv ring | grep -F n1
 
   image:
     runs-on: ubuntu-24.04

@@ -1,57 +1,8 @@
-using Akka.Actor;
-using Akka.Hosting;
-using AkkaKv.Node;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Petabridge.Cmd;
 using Petabridge.Cmd.Host;
 using Xunit;
 
 namespace AkkaKv.Pbm.Tests;
-
-/// <summary>A single node that hosts the stub of Petabridge.Cmd.</summary>
-public sealed class PbmNode : IAsyncLifetime
-{
-    private readonly string _folder = Directory.CreateTempSubdirectory("akkakv-pbm-").FullName;
-    private IHost? _host;
-
-    internal ActorSystem ActorSystem => _host!.Services.GetRequiredService<ActorSystem>();
-
-    public async Task InitializeAsync()
-    {
-        var builder = Host.CreateEmptyApplicationBuilder(settings: null);
-        AkkaKvHosting.AddNode(builder.Services, NodeSettings.FromHocon(
-            $$"""
-            akkakv {
-              node { name = "n1", data-directory = "{{_folder}}" }
-              remote.port = 0
-              http.port = 0
-              cluster { expect = 1, replicas = 1, write-quorum = 1, read-quorum = 1, partitions = 8 }
-              log-level = error
-            }
-            petabridge.cmd { host = "0.0.0.0", port = 9111 }
-            """));
-        builder.Services.AddAkka(AkkaKvHosting.SystemName, (akka, services) =>
-        {
-            var node = services.GetRequiredService<NodeParts>();
-            AkkaKvHosting.Configure(akka, node);
-            PbmHosting.Add(akka, node);
-        });
-        _host = builder.Build();
-        await _host.StartAsync();
-
-        var cluster = Akka.Cluster.Cluster.Get(ActorSystem);
-        await cluster.JoinAsync(cluster.SelfAddress);
-        await _host.Services.GetRequiredService<NodeParts>().Lifecycle.WhenServing.WaitAsync(TimeSpan.FromSeconds(60));
-    }
-
-    public async Task DisposeAsync()
-    {
-        await _host!.StopAsync();
-        _host.Dispose();
-        Directory.Delete(_folder, recursive: true);
-    }
-}
 
 /// <summary>Tests the node's palettes against stubs. Compatibility with the real Petabridge.Cmd packages is not tested.</summary>
 public sealed class PbmHostingTests(PbmNode pbm) : IClassFixture<PbmNode>
@@ -61,7 +12,6 @@ public sealed class PbmHostingTests(PbmNode pbm) : IClassFixture<PbmNode>
     [Fact]
     public void Host_should_have_the_palettes_and_listen_on_this_machine_only()
     {
-        Assert.True(Host.IsStarted);
         Assert.Equal(["cluster", "cluster-sharding", "kv"], Host.Palettes.Keys.Order());
         Assert.Equal(
             ["get", "put", "update", "delete", "explain", "ring", "hints", "repair", "compact", "compaction"],

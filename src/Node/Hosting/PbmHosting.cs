@@ -2,6 +2,7 @@
 using System.Globalization;
 using System.Text;
 using Akka.Actor;
+using Akka.Event;
 using Akka.Hosting;
 using AkkaKv.Protocol;
 using Petabridge.Cmd;
@@ -12,25 +13,78 @@ using Petabridge.Cmd.Host;
 namespace AkkaKv.Node;
 
 /// <summary>Hosts Petabridge.Cmd with its cluster and sharding palettes and the node's <c>kv</c> palette.</summary>
+/// <remarks>
+/// pbm has no login, so by default the host starts only once the ring shows that logins are not enforced, and stops when they are.
+/// </remarks>
 internal static class PbmHosting
 {
     /// <summary>pbm does not authenticate its clients, so no setting can make it listen on another address.</summary>
     private const string Loopback = "127.0.0.1";
 
-    private const int DefaultPort = 9110;
+    /// <summary>The parent of all connections, as <c>pbm actor hierarchy</c> shows. No sample shows a method that stops it.</summary>
+    private const string HostPath = "/user/petabridge.cmd";
 
-    public static void Add(AkkaConfigurationBuilder builder, NodeParts node)
-    {
-        var port = node.Context.Settings.Config.GetInt("petabridge.cmd.port", DefaultPort);
-        builder.AddPetabridgeCmd(new PetabridgeCmdOptions { Host = Loopback, Port = port }, cmd =>
+    private static readonly TimeSpan HostLimit = TimeSpan.FromSeconds(10);
+
+    public static void Add(AkkaConfigurationBuilder builder, NodeParts node) => builder
+        .AddHocon($"petabridge.cmd.host = \"{Loopback}\"", HoconAddMode.Prepend)
+        .AddStartup((system, registry) =>
         {
-            cmd.RegisterCommandPalette(ClusterCommands.Instance);
-            cmd.RegisterCommandPalette(ClusterShardingCommands.Instance);
-            cmd.RegisterCommandPalette(new KvPalette(node));
+            if (node.Context.Settings.Security.AllowsPbm) Start(system, node);
+            else _ = ServeUntilEnforcedAsync(system, node);
         });
-        // Do not rely on the options taking precedence over the node's configuration.
-        builder.AddHocon($"petabridge.cmd.host = \"{Loopback}\"", HoconAddMode.Prepend);
+
+    private static void Start(ActorSystem system, NodeParts node)
+    {
+        var host = PetabridgeCmd.Get(system);
+        host.RegisterCommandPalette(ClusterCommands.Instance);
+        host.RegisterCommandPalette(ClusterShardingCommands.Instance);
+        host.RegisterCommandPalette(new KvPalette(node));
+        host.Start();
     }
+
+    private static async Task ServeUntilEnforcedAsync(ActorSystem system, NodeParts node)
+    {
+        var access = node.Context.Access;
+        if (!access.WhenKnown.IsCompleted) system.Log.Info("Petabridge.Cmd is not served until the node has a ring");
+        if (!await CompletesBeforeTerminationAsync(access.WhenKnown, system).ConfigureAwait(false)) return;
+        if (!access.WhenEnforced.IsCompleted)
+        {
+            var host = await TryStartAsync(system, node).ConfigureAwait(false);
+            if (!await CompletesBeforeTerminationAsync(access.WhenEnforced, system).ConfigureAwait(false)) return;
+            if (host is null)
+            {
+                node.Lifecycle.Refuse(
+                    "Logins are now enforced, but Petabridge.Cmd cannot be stopped. Restart the node.", canStartAgain: true);
+                return;
+            }
+
+            system.Stop(host);
+            await host.WatchAsync().ConfigureAwait(false);
+        }
+
+        system.Log.Warning(
+            "Petabridge.Cmd is not served, because it would bypass the enforced logins. "
+            + "To let every local process use it, set akkakv.security.allow-pbm = on");
+    }
+
+    /// <summary>Returns the host's actor, or null if it was not found. The host may be listening even then.</summary>
+    private static async Task<IActorRef?> TryStartAsync(ActorSystem system, NodeParts node)
+    {
+        try
+        {
+            Start(system, node);
+            return await system.ActorSelection(HostPath).ResolveOne(HostLimit).ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            system.Log.Error(failure, "Petabridge.Cmd did not start correctly");
+            return null;
+        }
+    }
+
+    private static async Task<bool> CompletesBeforeTerminationAsync(Task task, ActorSystem system) =>
+        await Task.WhenAny(system.WhenTerminated, task).ConfigureAwait(false) == task;
 
     private sealed class KvPalette(NodeParts node) : CommandPaletteHandler(Commands)
     {

@@ -71,6 +71,9 @@ public sealed record SecuritySettings
     /// <summary>The file that <see cref="Clients"/> is reloaded from.</summary>
     internal TlsFiles? ClientFiles { get; init; }
 
+    /// <summary>True if Petabridge.Cmd is served even while logins are enforced.</summary>
+    internal bool AllowsPbm { get; init; }
+
     /// <summary>How often the TLS files are checked for changes.</summary>
     internal TimeSpan ReloadInterval { get; init; }
 
@@ -119,6 +122,7 @@ public sealed record SecuritySettings
             RedisFiles = redisFiles,
             Clients = clientFiles is null ? null : ReadClients(read, clientFiles, remote),
             ClientFiles = clientFiles,
+            AllowsPbm = read.Switch("akkakv.security.allow-pbm"),
             ReloadInterval = read.Duration("akkakv.security.reload-interval", TimeSpan.FromMilliseconds(50), TimeSpan.FromHours(1)),
             AdminToken = admin.Token,
             ViewerToken = viewer.Token,

@@ -1,7 +1,6 @@
 // A stub of Petabridge.Cmd.Host. The node uses only the members that public samples show; the others serve the tests.
 using System.Collections.Concurrent;
 using Akka.Actor;
-using Akka.Hosting;
 
 namespace Petabridge.Cmd.Host;
 
@@ -30,19 +29,21 @@ public sealed class PetabridgeCmd : IExtension
 {
     private readonly ExtendedActorSystem _system;
     private readonly ConcurrentDictionary<string, CommandPaletteHandler> _palettes = new();
+    private readonly TaskCompletionSource<IActorRef> _listener = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     internal PetabridgeCmd(ExtendedActorSystem system) => _system = system;
 
     /// <summary>The palettes that were registered, by their words.</summary>
     public IReadOnlyDictionary<string, CommandPaletteHandler> Palettes => _palettes;
 
-    public bool IsStarted { get; private set; }
+    /// <summary>Completes with the actor that stands for the listener and its connections.</summary>
+    public Task<IActorRef> WhenStarted => _listener.Task;
 
     public static PetabridgeCmd Get(ActorSystem system) => system.WithExtension<PetabridgeCmd, PetabridgeCmdProvider>();
 
     public bool RegisterCommandPalette(CommandPaletteHandler handler) => _palettes.TryAdd(handler.Palette.ModuleName, handler);
 
-    public void Start() => IsStarted = true;
+    public void Start() => _listener.SetResult(_system.ActorOf(Props.Empty, "petabridge.cmd"));
 
     /// <summary>What a client of the real one would be shown, line by line.</summary>
     public async Task<IReadOnlyList<CommandResponse>> ExecuteAsync(string palette, string command, params (string Switch, string Value)[] arguments)
@@ -62,27 +63,4 @@ public sealed class PetabridgeCmd : IExtension
 public sealed class PetabridgeCmdProvider : ExtensionIdProvider<PetabridgeCmd>
 {
     public override PetabridgeCmd CreateExtension(ExtendedActorSystem system) => new(system);
-}
-
-/// <summary>The address on which the host listens.</summary>
-public sealed class PetabridgeCmdOptions
-{
-    public string Host { get; set; } = "0.0.0.0";
-
-    public int Port { get; set; } = 9110;
-}
-
-/// <summary>Adds the host to an actor system.</summary>
-public static class PetabridgeCmdHosting
-{
-    /// <summary>Assumes the worst case, in which the options are only a fallback.</summary>
-    public static AkkaConfigurationBuilder AddPetabridgeCmd(
-        this AkkaConfigurationBuilder builder, PetabridgeCmdOptions options, Action<PetabridgeCmd> hostConfiguration) => builder
-        .AddHocon($"petabridge.cmd {{ host = \"{options.Host}\", port = {options.Port} }}", HoconAddMode.Append)
-        .AddStartup((system, _) =>
-        {
-            var host = PetabridgeCmd.Get(system);
-            hostConfiguration(host);
-            host.Start();
-        });
 }

@@ -25,6 +25,8 @@ internal sealed class AccessControl
     private readonly NodeMeters _meters;
     private readonly TimeProvider _time;
     private readonly Authenticator _authenticator;
+    private readonly TaskCompletionSource _known = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _enforced = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile AccessPolicy? _policy;
     private volatile FieldIndex[] _indexes = [];
     private volatile AnonymousRequest? _lastAnonymous;
@@ -48,6 +50,12 @@ internal sealed class AccessControl
     /// <summary>True if every request is allowed, so that a listener can skip the check. False until the node has a ring.</summary>
     public bool IsOff => _policy is { Mode: AccessMode.Off };
 
+    /// <summary>Completes when the node has its first policy. If that is enforced, <see cref="WhenEnforced"/> completes first.</summary>
+    public Task WhenKnown => _known.Task;
+
+    /// <summary>Completes when the mode is enforced for the first time since the node started.</summary>
+    public Task WhenEnforced => _enforced.Task;
+
     /// <summary>The requests that permissive mode has allowed without a login since this node started.</summary>
     public long AnonymousRequests => Interlocked.Read(ref _anonymousRequests);
 
@@ -59,6 +67,8 @@ internal sealed class AccessControl
         // Update the users first, so that a stricter mode never sees older grants.
         _authenticator.Use(policy);
         _policy = policy;
+        if (policy.Mode == AccessMode.Enforced) _enforced.TrySetResult();
+        _known.TrySetResult();
     }
 
     /// <summary>Sets the declarations that determine which keys a query reads.</summary>
