@@ -1,4 +1,6 @@
 using System.Runtime.InteropServices;
+using AkkaKv.Storage;
+using Microsoft.Win32.SafeHandles;
 
 namespace AkkaKv.Cli;
 
@@ -34,6 +36,21 @@ internal sealed partial class PipedOutput(Stream output) : OutputStream
         })
         { IsBackground = true }.Start();
         return closed.Task;
+    }
+
+    /// <summary>Call before a dump of the data. It protects a file that the shell has just created or emptied for the output.</summary>
+    public static void MakeNewFilePrivate()
+    {
+        if (OperatingSystem.IsWindows() || FileKind.IsSpecial("/dev/stdout")) return;
+        using var file = new SafeFileHandle(StandardOutput, ownsHandle: false);
+        try
+        {
+            if (RandomAccess.GetLength(file) == 0) File.SetUnixFileMode(file, OwnerOnly.FilePermissions);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or NotSupportedException)
+        {
+            // The file belongs to another user, as under sudo, or its file system has no permissions.
+        }
     }
 
     public override void Write(ReadOnlySpan<byte> buffer)

@@ -1,3 +1,5 @@
+using AkkaKv.Storage;
+
 namespace AkkaKv.Cli;
 
 /// <summary>Temporary data. It stays in memory while it is small, so that most commands need no temporary directory.</summary>
@@ -71,8 +73,7 @@ internal sealed class SpillStream(string? directory = null, int memoryLimitBytes
         var path = Path.Combine(_directory, $"akkakv-{Guid.NewGuid():N}.tmp");
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.ReadWrite, Share = FileShare.None };
         if (OperatingSystem.IsWindows()) options.Options = FileOptions.DeleteOnClose;
-        else options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        _data = new FileStream(path, options);
+        _data = OwnerOnly.Open(path, options);
 
         // An open file outlives its name, so nothing remains even if the process is killed.
         if (!OperatingSystem.IsWindows()) File.Delete(path);

@@ -16,6 +16,7 @@ internal sealed class Checkpoint(StoreDirectory source, StorageOptions options, 
         if (files.ListFiles(target).Count > 0)
             throw new IOException($"{target} is not empty. A checkpoint requires an empty directory.");
 
+        files.MakePrivate(target, FileNames.IsStoreFile);
         var lease = versions.Lease(out var snapshot);
         try
         {

@@ -20,6 +20,8 @@ internal static class FileNames
 
     public static string Of(FileKind kind, ulong number) => number.ToString("D6", CultureInfo.InvariantCulture) + Extension(kind);
 
+    public static bool IsStoreFile(string name) => name is Current or CurrentDraft or Lock || TryParse(name, out _, out _);
+
     public static bool TryParse(string name, out FileKind kind, out ulong number)
     {
         foreach (var candidate in Enum.GetValues<FileKind>())

@@ -65,6 +65,7 @@ internal sealed class StoreOpener
         var directoryLock = _files.Lock(PathOf(FileNames.Lock));
         try
         {
+            _files.MakePrivate(_directory, FileNames.IsStoreFile);
             ReadManifest();
             _options.NoteKeeper?.Begin(_state.LastSequence);
             ReplayLogs();

@@ -12,8 +12,6 @@ namespace AkkaKv.Cli;
 /// </remarks>
 internal sealed class CertificateDirectory : IDisposable
 {
-    private const UnixFileMode Public = PrivateFile.OwnerOnly | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
-
     private readonly string _path;
     private readonly IFileSync _sync;
     private readonly FileStream _lock;
@@ -72,12 +70,12 @@ internal sealed class CertificateDirectory : IDisposable
     });
 
     public Task WriteCertificatesAsync(string file, X509Certificate2Collection certificates) =>
-        WriteAsync(file, certificates.ExportCertificatePems(), Public);
+        WriteAsync(file, certificates.ExportCertificatePems(), isPublic: true);
 
-    public Task WriteKeyAsync(string file, ECDsa key) => WriteAsync(file, key.ExportPkcs8PrivateKeyPem(), PrivateFile.OwnerOnly);
+    public Task WriteKeyAsync(string file, ECDsa key) => WriteAsync(file, key.ExportPkcs8PrivateKeyPem(), isPublic: false);
 
     public Task WriteCertificateWithKeyAsync(string file, X509Certificate2 certificate, ECDsa key) =>
-        WriteAsync(file, $"{certificate.ExportCertificatePem()}\n{key.ExportPkcs8PrivateKeyPem()}", PrivateFile.OwnerOnly);
+        WriteAsync(file, $"{certificate.ExportCertificatePem()}\n{key.ExportPkcs8PrivateKeyPem()}", isPublic: false);
 
     /// <summary>Makes an existing file durable, because the command that wrote it may have been interrupted before it did.</summary>
     public void Sync() => AtomicFile.SyncDirectory(Path.GetFullPath(_path), _sync);
@@ -98,11 +96,11 @@ internal sealed class CertificateDirectory : IDisposable
         }
     }
 
-    private async Task WriteAsync(string file, string pem, UnixFileMode mode)
+    private async Task WriteAsync(string file, string pem, bool isPublic)
     {
         // A command that was killed may have left a temporary file with a private key.
         foreach (var abandoned in Directory.GetFiles(_path, $"{file}.*.new")) File.Delete(abandoned);
-        await using var target = new AtomicFile(PathOf(file), _sync, mode);
+        await using var target = new AtomicFile(PathOf(file), _sync, isPublic);
         await target.Stream.WriteAsync(Encoding.ASCII.GetBytes(pem + "\n"));
         await target.CompleteAsync();
     }

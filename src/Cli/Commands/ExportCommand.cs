@@ -57,6 +57,9 @@ internal static class ExportCommand
                 SkipsLeases = true,
             };
 
+            if (ExportTarget.IsStandardOutput(path) && terminal.Pipe is not null)
+                PipedOutput.MakeNewFilePrivate();
+
             // CSV and TSV can reject a row, so buffer them to avoid partial output.
             await using var target = ExportTarget.Open(path, terminal.Output, isBuffered: recordFormat.Kind != FormatKind.Json);
             var keepsContentTypes = recordFormat.Kind is FormatKind.Json or FormatKind.Csv;

@@ -35,6 +35,7 @@ internal static class SalvageCommand
                 IncludesAbsent = parsed.GetValue(absent),
                 IncludesDeletions = parsed.GetValue(deletions),
             };
+            if (terminal.Pipe is not null) PipedOutput.MakeNewFilePrivate();
             await RunAsync(export, path, cancellationToken);
             return (int)ExitCode.Success;
         });

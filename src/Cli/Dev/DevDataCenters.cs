@@ -21,7 +21,7 @@ internal static class DevDataCenters
 
     public static void Save(DevPlan plan)
     {
-        if (!Load(plan.Folder).SequenceEqual(plan.DataCenters)) File.WriteAllLines(PathIn(plan.Folder), plan.DataCenters);
+        if (!Load(plan.Folder).SequenceEqual(plan.DataCenters)) PrivateFile.WriteLines(PathIn(plan.Folder), plan.DataCenters);
     }
 
     private static bool IsName(string name) => name.Length > 0 && name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter == '-');

@@ -61,7 +61,7 @@ internal sealed class DevRedis
 
     public void Save(DevPlan plan)
     {
-        if (_unsaved is not null) File.WriteAllText(Path.Combine(plan.Folder, FileName), _unsaved + "\n");
+        if (_unsaved is not null) PrivateFile.WriteLines(Path.Combine(plan.Folder, FileName), [_unsaved]);
     }
 
     private static int? Parse(string text, string source) => text switch

@@ -1,31 +1,41 @@
 using System.Runtime.Versioning;
 using System.Security.AccessControl;
 using System.Security.Principal;
+using AkkaKv.Storage;
 
 namespace AkkaKv.Cli;
 
-/// <summary>Creates files that only their owner may read, for secrets, logs and backups.</summary>
+/// <summary>Creates files that only their owner may read. It adds the access control lists of Windows to <see cref="OwnerOnly"/>.</summary>
 internal static class PrivateFile
 {
-    public const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-
     public static FileStream Open(string path, FileMode mode)
     {
         var file = Create(path, new FileStreamOptions { Mode = mode, Access = FileAccess.Write, Share = FileShare.ReadWrite });
-        // The file may have existed before, with other permissions.
-        if (!OperatingSystem.IsWindows())
-            File.SetUnixFileMode(file.SafeFileHandle, OwnerOnly);
+        // The file may have existed before, with other permissions. A device or a pipe is shared with other programs.
+        if (!OperatingSystem.IsWindows() && !FileKind.IsSpecial(path))
+            File.SetUnixFileMode(file.SafeFileHandle, OwnerOnly.FilePermissions);
         return file;
+    }
+
+    public static void WriteLines(string path, IEnumerable<string> lines)
+    {
+        using var file = new StreamWriter(Open(path, FileMode.Create));
+        foreach (var line in lines)
+            file.WriteLine(line);
+    }
+
+    /// <summary>Creates a new file for writing, in place of any file or link that a killed process has left at the path.</summary>
+    public static FileStream Recreate(string path)
+    {
+        File.Delete(path);
+        return Create(path, new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, BufferSize = 64 * 1024 });
     }
 
     /// <summary>Opens a file for writing. An existing file keeps its permissions.</summary>
     public static FileStream Create(string path, FileStreamOptions options)
     {
         if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = OwnerOnly;
-            return new FileStream(path, options);
-        }
+            return OwnerOnly.Open(path, options);
 
         var security = ForOwner(new FileSecurity(), InheritanceFlags.None);
         var rights = FileSystemRights.Write | FileSystemRights.ReadAttributes | FileSystemRights.Synchronize;
@@ -42,7 +52,7 @@ internal static class PrivateFile
         if (OperatingSystem.IsWindows())
             ForOwner(new DirectorySecurity(), InheritanceFlags.ContainerInherit | InheritanceFlags.ObjectInherit).CreateDirectory(path);
         else
-            Directory.CreateDirectory(path, OwnerOnly | UnixFileMode.UserExecute);
+            OwnerOnly.CreateDirectory(path);
     }
 
     [SupportedOSPlatform("windows")]

@@ -4,7 +4,7 @@ namespace AkkaKv.Cli;
 
 /// <summary>
 /// Replaces a file atomically by writing a temporary file in the same directory, syncing it, renaming it and syncing the directory. The
-/// new file keeps the old one's permissions, unless others are given. For a symbolic link, the target is replaced.
+/// new file is private, unless it is declared public. For a symbolic link, the target is replaced.
 /// </summary>
 internal sealed class AtomicFile : ExportTarget
 {
@@ -17,30 +17,14 @@ internal sealed class AtomicFile : ExportTarget
     private readonly FileStream _stream;
     private bool _isComplete;
 
-    public AtomicFile(string path, IFileSync sync, UnixFileMode? mode = null)
+    public AtomicFile(string path, IFileSync sync, bool isPublic = false)
     {
         _sync = sync;
         _path = new FileInfo(path) is { LinkTarget: not null } link
             ? link.ResolveLinkTarget(returnFinalTarget: true)!.FullName
             : Path.GetFullPath(path);
         _temporaryPath = $"{_path}.{Environment.ProcessId}.new";
-        var options = new FileStreamOptions
-        {
-            Mode = FileMode.Create,
-            Access = FileAccess.Write,
-            Share = FileShare.Read,
-            BufferSize = 64 * 1024,
-        };
-        if (OperatingSystem.IsWindows() || (mode is null && !File.Exists(_path)))
-        {
-            _stream = mode == PrivateFile.OwnerOnly ? PrivateFile.Create(_temporaryPath, options) : new FileStream(_temporaryPath, options);
-            return;
-        }
-
-        options.UnixCreateMode = mode ?? File.GetUnixFileMode(_path);
-        _stream = new FileStream(_temporaryPath, options);
-        // The process's umask applies to new files, but not to this call.
-        File.SetUnixFileMode(_stream.SafeFileHandle, options.UnixCreateMode.Value);
+        _stream = isPublic ? CreatePublic(_temporaryPath) : PrivateFile.Recreate(_temporaryPath);
     }
 
     public override Stream Stream => _stream;
@@ -89,5 +73,14 @@ internal sealed class AtomicFile : ExportTarget
             if (!_isComplete)
                 File.Delete(_temporaryPath);
         }
+    }
+
+    private static FileStream CreatePublic(string path)
+    {
+        var file = new FileStream(path, FileMode.Create, FileAccess.Write, FileShare.Read);
+        // The process's umask applies to new files, but not to this call.
+        if (!OperatingSystem.IsWindows())
+            File.SetUnixFileMode(file.SafeFileHandle, OwnerOnly.FilePermissions | UnixFileMode.GroupRead | UnixFileMode.OtherRead);
+        return file;
     }
 }

@@ -41,7 +41,8 @@ internal sealed class ImportState
     public void Save(ImportPosition position)
     {
         var fresh = Path + ".new";
-        File.WriteAllBytes(fresh, JsonSerializer.SerializeToUtf8Bytes(position, JsonSerializerOptions.Web));
+        using (var file = PrivateFile.Recreate(fresh))
+            JsonSerializer.Serialize(file, position, JsonSerializerOptions.Web);
         DirectoryEntries.Rename(fresh, Path);
     }
 

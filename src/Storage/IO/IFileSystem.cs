@@ -38,6 +38,15 @@ public interface IFileSystem
     /// <summary>Creates a directory and its missing parents, and makes their names durable; does nothing if it exists.</summary>
     void CreateDirectory(string directory);
 
+    /// <summary>
+    /// Removes the access of other users from the caller's entries in a directory and from everything below them, without following
+    /// symbolic links. Does the same for the directory, unless it is shared: it has the sticky bit, other subdirectories or another owner.
+    /// </summary>
+    /// <param name="directory">An existing directory.</param>
+    /// <param name="isOwned">Selects the caller's entries by name.</param>
+    /// <returns>False if the permissions of one of those entries could not be changed.</returns>
+    bool MakePrivate(string directory, Func<string, bool> isOwned) => true;
+
     /// <summary>Renames a file atomically, replacing any existing target. Durable after <see cref="SyncDirectory"/>.</summary>
     void Rename(string source, string target);
 
@@ -61,7 +70,7 @@ public interface IFileSystem
 
     /// <summary>
     /// Acquires an exclusive lock that is held until it is disposed or the process exits for any reason. Throws <see cref="IOException"/>
-    /// if this or another process already holds it.
+    /// if this or another process already holds it, or if the file system has no working locks.
     /// </summary>
     IDisposable Lock(string path);
 }

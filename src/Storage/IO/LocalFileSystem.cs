@@ -3,7 +3,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace AkkaKv.Storage;
 
-/// <summary>The local file system.</summary>
+/// <summary>The local file system. Except on Windows, only their owner can access the files and directories that it creates.</summary>
 public sealed class LocalFileSystem : IFileSystem
 {
     /// <summary>The shared, stateless instance.</summary>
@@ -45,9 +45,17 @@ public sealed class LocalFileSystem : IFileSystem
         if (parent is not null)
             CreateDirectory(parent);
 
-        TranslateAccessDenied(() => Directory.CreateDirectory(directory));
+        TranslateAccessDenied(() => OwnerOnly.CreateDirectory(directory));
         if (parent is not null)
             SyncDirectory(parent);
+    }
+
+    /// <inheritdoc/>
+    public bool MakePrivate(string directory, Func<string, bool> isOwned)
+    {
+        var isPrivate = true;
+        TranslateAccessDenied(() => isPrivate = OperatingSystem.IsWindows() || PermissionRepair.Run(directory, isOwned));
+        return isPrivate;
     }
 
     /// <inheritdoc/>
@@ -71,7 +79,12 @@ public sealed class LocalFileSystem : IFileSystem
     public void SyncDirectory(string directory) => DiskSync.Directory(directory);
 
     /// <inheritdoc/>
-    public IDisposable Lock(string path) => Open(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None, SharingRetry.Brief);
+    public IDisposable Lock(string path)
+    {
+        var file = Open(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None, SharingRetry.Brief);
+        TranslateAccessDenied(() => FileLocks.Verify(file, path));
+        return file;
+    }
 
     private static void ChangeEntry(Action change)
     {
@@ -101,7 +114,7 @@ public sealed class LocalFileSystem : IFileSystem
     private static SafeFileHandle Open(string path, FileMode mode, FileAccess access, FileShare share, SharingRetry retry)
     {
         SafeFileHandle? handle = null;
-        TranslateAccessDenied(() => retry.Open($"open {path}", () => handle = File.OpenHandle(path, mode, access, share)));
+        TranslateAccessDenied(() => retry.Open($"open {path}", () => handle = OwnerOnly.OpenHandle(path, mode, access, share)));
         return handle!;
     }
 

@@ -95,7 +95,9 @@ internal sealed class DirectoryTarget(string path, IFileSync? sync = null) : IBa
         lock (_folders) CreateFolder(_root);
         try
         {
-            return new FileLock(OpenPrivate(PathOf("lock"), FileMode.OpenOrCreate));
+            var file = OpenPrivate(PathOf("lock"), FileMode.OpenOrCreate);
+            FileLocks.Verify(file, PathOf("lock"));
+            return new FileLock(file);
         }
         catch (IOException e) when (FileLocks.IsHeld(e))
         {

@@ -20,6 +20,8 @@ internal sealed class LoopCheckedFileSystem(IFileSystem files, BlockingIo blocki
 
     public void CreateDirectory(string directory) => Checked(directory).CreateDirectory(directory);
 
+    public bool MakePrivate(string directory, Func<string, bool> isOwned) => Checked(directory).MakePrivate(directory, isOwned);
+
     public void Rename(string source, string target) => Checked(source).Rename(source, target);
 
     public void Link(string source, string target) => Checked(source).Link(source, target);

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Hashing;
 using System.Runtime.InteropServices;
+using AkkaKv.Storage;
 using Microsoft.Win32.SafeHandles;
 
 namespace AkkaKv.Node;
@@ -55,7 +56,7 @@ internal sealed class SpillFile(string directory) : IDisposable
         if (_file is null)
         {
             var path = Path.Combine(directory, $"spill-{Guid.NewGuid():N}.tmp");
-            _file = File.OpenHandle(path, FileMode.CreateNew, FileAccess.ReadWrite, FileShare.Delete);
+            _file = OwnerOnly.OpenHandle(path, FileMode.CreateNew, FileAccess.ReadWrite, FileShare.Delete);
             File.Delete(path);
         }
 

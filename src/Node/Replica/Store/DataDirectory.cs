@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Text.RegularExpressions;
 using AkkaKv.Protocol;
 using AkkaKv.Storage;
 using Google.Protobuf;
@@ -16,7 +17,7 @@ namespace AkkaKv.Node;
 /// (<see cref="PurgeTable"/>); one <c>store-N</c> directory per store, each with a copy of the identity (<see cref="IdentityFiles"/>); and
 /// <c>aside-N</c> directories with data that is no longer served (<see cref="AsideMove"/>).
 /// </remarks>
-internal sealed class DataDirectory : IDisposable
+internal sealed partial class DataDirectory : IDisposable
 {
     /// <summary>The epoch of a cluster's first ring.</summary>
     public const long FirstEpoch = 1;
@@ -104,6 +105,7 @@ internal sealed class DataDirectory : IDisposable
         {
             files.CreateDirectory(path);
             directoryLock = files.Lock(Path.Combine(path, "LOCK"));
+            var isPrivate = files.MakePrivate(path, OwnedEntry().IsMatch);
             var retired = new AsideMove(files, path).FinishRetirement();
             var known = new IdentityFiles(files, path).Read();
             if (known is null
@@ -129,6 +131,13 @@ internal sealed class DataDirectory : IDisposable
             var directory = new DataDirectory(files, path, directoryLock, identity);
             if (retired is var (target, reason))
                 directory._notices.Add($"The data directory was moved aside to {target}, because {reason}");
+            if (!isPrivate)
+            {
+                directory._notices.Add(
+                    $"Other users may be able to read files in {path}, because the node cannot change their permissions. " +
+                    "Make the node's user their owner");
+            }
+
             isUnclean |= directory.RecreateLostStores();
             directory.HasCrashed = isUnclean;
             directory.Save(directory._identity);
@@ -353,6 +362,10 @@ internal sealed class DataDirectory : IDisposable
 
     /// <summary>False for files that an interrupted first start may have left.</summary>
     private static bool IsData(string name) => name != "LOCK" && !name.StartsWith(IdentityFiles.Name, StringComparison.Ordinal);
+
+    /// <summary>Matches the names of the node's own files and directories. An operator may keep others beside them.</summary>
+    [GeneratedRegex(@"\A(LOCK|identity|ring|vote|epochs|purges|peers|transfers|retired|admin-token|(store|aside)-\d+)(\.new|\.damaged)?\z")]
+    private static partial Regex OwnedEntry();
 
     /// <summary>Generates a random store ID. 0 is reserved to mean none.</summary>
     private static ulong NewStoreId() => (ulong)Random.Shared.NextInt64(1, long.MaxValue);

@@ -260,13 +260,13 @@ public sealed class ExportCommandTests : IDisposable
 
     [LinuxFact("file modes and named pipes", "mkfifo")]
     [System.Runtime.Versioning.SupportedOSPlatform("linux")]
-    public async Task Export_should_leave_links_pipes_and_modes_as_they_are()
+    public async Task Export_should_write_a_private_file_and_leave_links_and_pipes_as_they_are()
     {
         await using var server = await FakeServer.OpenAsync();
         server.Store.Put("k"u8.ToArray(), "v"u8.ToArray());
         var file = _folder.Write("real", "before");
-        const UnixFileMode Mode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupWrite;
-        File.SetUnixFileMode(file, Mode);
+        const UnixFileMode Mode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        File.SetUnixFileMode(file, Mode | UnixFileMode.OtherRead);
         File.CreateSymbolicLink(_folder["link"], "real");
         await RunAsync([server], _folder["link"], "--format", "tsv");
         Assert.Equal(("k\tv\n", Mode, "real"), (await File.ReadAllTextAsync(file), File.GetUnixFileMode(file), new FileInfo(_folder["link"]).LinkTarget));

@@ -51,6 +51,17 @@ public sealed class ImportProgressTests
         Assert.Null(state.Load());
     }
 
+    [Testing.LinuxFact("file modes")]
+    public void ImportState_should_be_private_even_if_a_killed_import_left_a_public_draft()
+    {
+        using var folder = new TemporaryFolder();
+        Testing.FileModes.Set(folder.Write("state.new", "{"), "644");
+
+        new ImportState(folder["state"]).Save(new ImportPosition(7, 70));
+
+        Assert.Equal("600", Testing.FileModes.Of(folder["state"]));
+    }
+
     [Theory]
     [InlineData("")]
     [InlineData("no json")]
