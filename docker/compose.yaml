@@ -1,7 +1,8 @@
 # Three nodes on one machine, each with its own volume.
 #   docker compose -f docker/compose.yaml up --build --wait
 #   curl -X PUT 'http://127.0.0.1:8081/kv/name?value=john'
-# The nodes communicate in plaintext on a private network. Their HTTP ports are published only on the loopback interface.
+# The nodes communicate in plaintext on a private network, and serve keys without a login. Their HTTP ports are therefore published only on
+# the loopback interface.
 x-node: &node
   image: ${AKKAKV_IMAGE:-akkakv}
   read_only: true
@@ -21,9 +22,12 @@ x-environment: &environment
   AKKAKV__CLUSTER__SEED_NODES: n1:4053,n2:4053,n3:4053
   AKKAKV__CLUSTER__EXPECT: "3"
   AKKAKV__SECURITY__ALLOW_PLAINTEXT: "on"
+  AKKAKV__SECURITY__ALLOW_ANONYMOUS: "on"
   # Used for /cluster/... requests from outside the containers, and by the CLI inside them.
   AKKAKV__HTTP__ADMIN_TOKEN: ${AKKAKV_ADMIN_TOKEN:-}
   AKKAKV_ADMIN_TOKEN: ${AKKAKV_ADMIN_TOKEN:-}
+  # Without that token, each node writes one of its own to this file, for the CLI in its container.
+  AKKAKV_ADMIN_TOKEN_FILE: /data/admin-token
 
 services:
   n1:

@@ -159,6 +159,7 @@ case $mode in
 esac
 for node in 0 1 2; do until_true "$(name_of "$node") is ready" ready "$node"; done
 [ "$mode" != image ] || "$engine" exec "$prefix-n1" dotnet /app/akkakv.dll ready || fail "the image's health check failed on a node that is ready"
+[ "$mode" != compose ] || $compose exec -T n1 akkakv status >/dev/null || fail "the CLI in a container cannot administer its node"
 
 say "writing $keys keys to all three nodes"
 for ((key = 0; key < keys; key++)); do until_true "key-$key is on all three" put $((key % 3)) "key-$key" "value-$key" all; done

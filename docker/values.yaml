@@ -92,6 +92,7 @@ adminToken:
 # Requires clients to log in. It needs TLS. After each installation and upgrade, a job creates the administrator "root" and the applications.
 # Like "backup", this section also accepts resources, extraEnv, affinity and the inherited pod values, which then apply only to its job.
 users:
+  # false sets akkakv.security.allow-anonymous. Before you change it to true, enforce access control, or the rollout stops at its first pod.
   enabled: true
   # A secret with the key "password" for root, instead of NAME-root.
   existingSecret: ""
@@ -99,7 +100,7 @@ users:
   #   applications:
   #     - name: shop
   #       existingSecret: shop-login    # with the key "password"
-  #       grants: [{ right: write, prefix: cart/ }, { right: read, prefix: "" }]
+  #       grants: [{ right: write, prefix: cart/ }, { right: read, all: true }]
   applications: []
   serviceAccount: { create: false, name: "", annotations: {} }
   # A patch for the job, such as { spec: { backoffLimit: 3 } }.

@@ -64,8 +64,8 @@ so that several releases can share a namespace. Arguments: the root context and 
 {{- end -}}
 
 {{/*
-Changes a map as a strategic merge patch would: maps are merged, so are lists whose items have names, and null removes a key. Arguments: the
-map and the patch.
+Changes a map as a strategic merge patch would: maps are merged, so are lists whose items have names, null removes a key, and
+"$patch: delete" removes an item. Arguments: the map and the patch.
 */}}
 {{- define "akkakv.merge" -}}
 {{- $target := index . 0 -}}
@@ -86,7 +86,9 @@ map and the patch.
       {{- end -}}
       {{- if $isNew -}}{{- $old = append $old $item -}}{{- end -}}
     {{- end -}}
-    {{- $_ := set $target $key $old -}}
+    {{- $kept := list -}}
+    {{- range $old }}{{ if ne (get . "$patch") "delete" }}{{ $kept = append $kept . }}{{ end }}{{ end -}}
+    {{- $_ := set $target $key $kept -}}
   {{- else -}}
     {{- $_ := set $target $key $new -}}
   {{- end -}}

@@ -1,6 +1,6 @@
 {{- if .Values.backup.enabled -}}
   {{- $job := include "akkakv.read" (list . "backup/cronjob.yaml") | fromYaml -}}
-  {{- if .Values.tls.enabled }}{{ include "akkakv.component" (list . $job "tls/cronjob.yaml") }}{{ end -}}
+  {{- if not .Values.tls.enabled }}{{ include "akkakv.component" (list . $job "plaintext/cronjob.yaml") }}{{ end -}}
   {{- with .Values.backup.schedule }}{{ $_ := set $job.spec "schedule" . }}{{ end -}}
   {{- $template := $job.spec.jobTemplate.spec.template -}}
   {{- $container := first $template.spec.containers -}}

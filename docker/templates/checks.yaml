@@ -20,6 +20,10 @@
 {{- if and .Values.autoscale.enabled (not .Values.zones) (not .Values.autoscale.withoutZones) -}}
   {{- fail "Without zones, a cluster of more than three nodes does not survive the loss of a zone. Set zones, or autoscale.withoutZones=true." -}}
 {{- end -}}
+{{- /* Helm removes a key whose value is null or missing, which must not count as false. */ -}}
+{{- range list "tls" "users" -}}
+  {{- if not (kindIs "bool" (get $.Values .).enabled) }}{{ fail (printf "%s.enabled must be true or false." .) }}{{ end -}}
+{{- end -}}
 {{- if and .Values.users.enabled (not .Values.tls.enabled) -}}
   {{- fail "Users need TLS, which protects their passwords. Set tls.enabled=true or users.enabled=false." -}}
 {{- end -}}

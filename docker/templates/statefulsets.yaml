@@ -2,8 +2,8 @@
 {{- $sets := include "akkakv.statefulSets" . -}}
 {{- $base := include "akkakv.read" (list . "base/statefulset.yaml") | fromYaml -}}
 {{- if .Values.small }}{{ include "akkakv.component" (list . $base "small/statefulset.yaml") }}{{ end -}}
-{{- if .Values.tls.enabled }}{{ include "akkakv.component" (list . $base "tls/statefulset.yaml") }}{{ end -}}
-{{- if .Values.users.enabled }}{{ include "akkakv.component" (list . $base "users/statefulset.yaml") }}{{ end -}}
+{{- if not .Values.tls.enabled }}{{ include "akkakv.component" (list . $base "plaintext/statefulset.yaml") }}{{ end -}}
+{{- if not .Values.users.enabled }}{{ include "akkakv.component" (list . $base "anonymous/statefulset.yaml") }}{{ end -}}
 {{- if .Values.redis.enabled }}{{ include "akkakv.component" (list . $base "redis/statefulset.yaml") }}{{ end -}}
 {{- if .Values.autoscale.enabled -}}
   {{- include "akkakv.component" (list . $base "autoscale/statefulset.yaml") -}}

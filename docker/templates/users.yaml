@@ -15,12 +15,21 @@
     {{- $exists := printf `akkakv user list --json | grep -q '"name": *"%s"'` (replace "." "[.]" $user.name) -}}
     {{- $commands = append $commands (printf "%s || akkakv user add %s --password-file /%s/password" $exists $user.name $volume) -}}
     {{- range $user.grants -}}
-      {{- $prefix := ternary "" (printf " --prefix64 %s" (b64enc .prefix)) (eq .prefix "") -}}
-      {{- $commands = append $commands (printf "akkakv user grant %s %s%s" $user.name .right $prefix) -}}
+      {{- $grant := printf "akkakv user grant %s %s" $user.name .right -}}
+      {{- if and .all (hasKey . "prefix") -}}
+        {{- fail (printf "A grant of the user %s has both a prefix and 'all: true'. Remove one of them." $user.name) -}}
+      {{- else if .all -}}
+        {{- $commands = append $commands (printf "until %s --all; do sleep 2; done" $grant) -}}
+      {{- else if .prefix -}}
+        {{- $commands = append $commands (printf "%s --prefix64 %s" $grant (b64enc .prefix)) -}}
+      {{- else -}}
+        {{- fail (printf "A grant of the user %s has no prefix, or an empty one. Set a prefix, or 'all: true' for all keys." $user.name) -}}
+      {{- end -}}
     {{- end -}}
   {{- end -}}
-  {{- $enforce := "akkakv user mode enforced" -}}
-  {{- $_ := set $container "args" (list (first $container.args | replace $enforce (append $commands $enforce | join "\n"))) -}}
+  {{- $script := first $container.args -}}
+  {{- range $commands }}{{ $script = printf "%s%s\n" $script . }}{{ end -}}
+  {{- $_ := set $container "args" (list $script) -}}
 
   {{- include "akkakv.configureJob" (list . $job.spec.template "users") -}}
   {{- include "akkakv.merge" (list $job (.Values.users.job | default dict)) -}}

@@ -15,22 +15,25 @@ public sealed class ChartTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [ProgramFact("helm", "kustomize")]
-    public async Task Chart_should_render_the_same_objects_as_kustomize()
+    [ProgramTheory("helm", "kustomize")]
+    [InlineData("../../components/users", "users.enabled=true")]
+    [InlineData("../../components/anonymous", "users.enabled=false")]
+    [InlineData(ManifestFolder.Open, Plaintext)]
+    public async Task Chart_should_render_the_same_objects_as_kustomize(string access, string values)
     {
-        var components = "components: [../../components/redis, ../../components/autoscale, ../../components/small]\n";
-        var expected = await _folder.BuildAsync(_folder.Overlay("ours", $"resources: [../secure]\n{components}"));
+        var components = $"components: [{access}, ../../components/redis, ../../components/autoscale, ../../components/small]\n";
+        var expected = await _folder.BuildAsync(_folder.Overlay("ours", $"resources: [../../base, ../../backup]\n{components}"));
 
         var actual = await RenderAsync(
             "akkakv", "backup.enabled=true,redis.enabled=true,autoscale.enabled=true,autoscale.withoutZones=true,small=true",
-            "secrets.generate=false,guard.enabled=false");
+            "secrets.generate=false,guard.enabled=false", values);
 
         Assert.Equal(Describe(expected), Describe(actual));
 
         // Ignores what only a release has, the order of variables and mounts, and the default name of the StatefulSet.
         static List<string> Describe(Manifests made) =>
         [
-            .. made.All.Where(one => one is not V1Namespace).Cast<IKubernetesObject<V1ObjectMeta>>()
+            .. made.All.Cast<IKubernetesObject<V1ObjectMeta>>()
                 .SelectMany(one => KubernetesYaml.Serialize(one).Split('\n').Select(line => $"{one.Kind}: {line.Trim(' ', '-')}"))
                 .Where(line => !line.Contains("app.kubernetes.io/instance", StringComparison.Ordinal))
                 .Where(line => !line.Contains("helm.sh/", StringComparison.Ordinal))
@@ -73,9 +76,7 @@ public sealed class ChartTests : IDisposable
             @"settings.storage\.memtable-bytes=16777216,settings.autoscale.cpu-percent.high=60,storage.size=50Gi");
 
         var sets = made.All.OfType<V1StatefulSet>().ToList();
-        var nodes = sets.ConvertAll(set => NodeSettings.FromFile(
-            Path.Combine(Files.Root, "hocon", "docker.conf"),
-            environment: new Manifests([set, new V1Namespace { Metadata = new() { Name = "akkakv" } }]).EnvironmentOf()));
+        var nodes = sets.ConvertAll(set => new Manifests([set]).SettingsOf());
         string[] names = ["shop-akkakv-a", "shop-akkakv-b", "shop-akkakv-c"];
         Assert.Equal(names, sets.Select(set => set.Name()));
         Assert.Equal(["a", "b", "c"], nodes.Select(node => node.Rack));
@@ -203,6 +204,8 @@ public sealed class ChartTests : IDisposable
     [InlineData("zones={a,b}", "three or more different zones")]
     [InlineData("zones={a,b,c,c}", "three or more different zones")]
     [InlineData("tls.enabled=false", "Users need TLS")]
+    [InlineData("users.enabled=null", "users.enabled must be true or false")]
+    [InlineData("users.enabled=false,tls.enabled=null", "tls.enabled must be true or false")]
     [InlineData("autoscale.enable=true", "'enable' not allowed")]
     [InlineData("replicas=5", "'replicas' not allowed")]
     [InlineData("autoscale.least=9,autoscale.most=3", "must not exceed")]

@@ -1,4 +1,3 @@
-using AkkaKv.Node;
 using AkkaKv.Testing;
 using k8s.Models;
 
@@ -151,8 +150,7 @@ public sealed class ChartValuesTests : IDisposable
             networkPolicy: { extraPeers: [{ ipBlock: { cidr: 192.0.2.0/24 } }] }
             """);
 
-        var environment = new Manifests([made.Set, new V1Namespace { Metadata = new() { Name = "akkakv" } }]).EnvironmentOf();
-        var node = NodeSettings.FromFile(Path.Combine(Files.Root, "hocon", "docker.conf"), environment: environment);
+        var node = made.SettingsOf();
         Assert.Equal((5, "west"), (node.Cluster.Expect, node.DataCenter));
         Assert.Equal(["east-0.example.test:4053", "east-1.example.test:4053"], node.Cluster.SeedNodes.AsEnumerable());
         Assert.Null(made.Set.Spec.Replicas);
@@ -160,23 +158,24 @@ public sealed class ChartValuesTests : IDisposable
     }
 
     [ProgramFact("helm")]
-    public async Task Applications_should_be_added_before_logins_are_enforced()
+    public async Task Job_should_add_the_applications_and_never_change_the_access_mode()
     {
         var made = await RenderAsync("""
             users:
               applications:
-                - { name: shop.eu, existingSecret: shop, grants: [{ right: write, prefix: "it's $(HOME)/" }, { right: read, prefix: "" }] }
+                - { name: shop.eu, existingSecret: shop, grants: [{ right: write, prefix: "it's $(HOME)/" }, { right: read, all: true }] }
             """);
 
         var pod = UsersPod(made).Spec;
         string[] expected =
         [
+            "until akkakv user grant root admin --all; do sleep 2; done",
             """akkakv user list --json | grep -q '"name": *"shop[.]eu"' || akkakv user add shop.eu --password-file /user-0/password""",
             $"akkakv user grant shop.eu write --prefix64 {Convert.ToBase64String("it's $(HOME)/"u8)}",
-            "akkakv user grant shop.eu read",
-            "akkakv user mode enforced",
+            "until akkakv user grant shop.eu read --all; do sleep 2; done",
         ];
         Assert.Equal(expected, pod.Containers[0].Args[0].TrimEnd().Split('\n')[^4..]);
+        Assert.DoesNotContain("user mode", pod.Containers[0].Args[0], StringComparison.Ordinal);
         var mount = pod.Containers[0].VolumeMounts.Single(each => each.MountPath == "/user-0");
         Assert.Equal("shop", pod.Volumes.Single(volume => volume.Name == mount.Name).Secret.SecretName);
     }
@@ -216,7 +215,12 @@ public sealed class ChartValuesTests : IDisposable
     [InlineData("tls: { existingSecret: ours, certManager: { enabled: true } }", "but not both")]
     [InlineData("users: { applications: [{ name: root, existingSecret: a }] }", "already declared")]
     [InlineData("users: { applications: [{ name: 'a b', existingSecret: a }] }", "/users/applications/0/name")]
-    [InlineData("users: { applications: [{ name: a, existingSecret: a, grants: [{ right: write }] }] }", "'prefix'")]
+    [InlineData("users: { applications: [{ name: a, existingSecret: a, grants: [{ right: write }] }] }", "has no prefix")]
+    [InlineData("users: { applications: [{ name: a, existingSecret: a, grants: [{ right: write, prefix: '' }] }] }", "has no prefix")]
+    [InlineData("users: { applications: [{ name: a, existingSecret: a, grants: [{ right: write, prefix: null }] }] }", "/grants/0/prefix")]
+    [InlineData("users: { applications: [{ name: a, existingSecret: a, grants: [{ right: write, all: false }] }] }", "has no prefix")]
+    [InlineData("users: { applications: [{ name: a, existingSecret: a, grants: [{ right: write, prefix: a/, all: true }] }] }", "has both")]
+    [InlineData("users: { enabled: }", "users.enabled must be true or false")]
     [InlineData("users: { enabled: false, applications: [{ name: a, existingSecret: a }] }", "needs users.enabled=true")]
     public async Task Values_that_cannot_work_should_be_rejected(string values, string message)
     {

@@ -10,8 +10,6 @@ namespace AkkaKv.Deployment.Tests;
 /// <summary>Checks the Dockerfile and compose.yaml against the node's behavior.</summary>
 public sealed class ContainerTests
 {
-    private static readonly string Image = Path.Combine(Files.Root, "hocon", "docker.conf");
-
     private static Dictionary<string, object> Compose => Files.Read<Dictionary<string, object>>(Path.Combine(Files.Root, "docker", "compose.yaml"));
 
     private static Dictionary<object, object> Services => (Dictionary<object, object>)Compose["services"];
@@ -35,6 +33,13 @@ public sealed class ContainerTests
         Assert.Equal(3, Services.Values.SelectMany(service => List(service, "ports")).Distinct().Count());
     }
 
+    [Fact]
+    public void Compose_should_give_the_cli_the_token_of_its_node() => Assert.All(Services.Values, service =>
+    {
+        var environment = (Dictionary<object, object>)((Dictionary<object, object>)service)["environment"];
+        Assert.Equal($"{SettingsOf(service).DataDirectory}/admin-token", environment["AKKAKV_ADMIN_TOKEN_FILE"]);
+    });
+
     [ProgramFact("docker-compose")]
     public async Task Compose_should_accept_the_file()
     {
@@ -55,7 +60,8 @@ public sealed class ContainerTests
         Assert.All(Services.Values, service => Assert.Null(SettingsOf(service).Redis));
         Assert.All(JsonNode.Parse(output)!["services"]!.AsObject().Select(service => service.Value!), service =>
         {
-            var settings = NodeSettings.FromFile(Image, environment: service["environment"].Deserialize<Dictionary<string, string>>());
+            var environment = service["environment"].Deserialize<Dictionary<string, string>>();
+            var settings = NodeSettings.FromFile(Files.ImageSettings, environment: environment);
             var ports = service["ports"]!.AsArray();
             Assert.Equal([settings.HttpPort, settings.Redis!.Port], ports.Select(port => (int)port!["target"]!));
             Assert.All(ports, port => Assert.Equal("127.0.0.1", (string?)port!["host_ip"]));
@@ -122,7 +128,7 @@ public sealed class ContainerTests
     private static NodeSettings SettingsOf(object service)
     {
         var environment = (Dictionary<object, object>)((Dictionary<object, object>)service)["environment"];
-        return NodeSettings.FromFile(Image, environment: environment.ToDictionary(
+        return NodeSettings.FromFile(Files.ImageSettings, environment: environment.ToDictionary(
             variable => (string)variable.Key, variable => Regex.Replace((string)variable.Value, @"\$\{[A-Z_]+:-(.*?)\}", "$1")));
     }
 

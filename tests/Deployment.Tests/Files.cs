@@ -9,6 +9,9 @@ internal static class Files
 {
     public static string Root { get; } = FindRoot();
 
+    /// <summary>The settings file of the container image.</summary>
+    public static string ImageSettings { get; } = Path.Combine(Root, "hocon", "docker.conf");
+
     public static string Kubernetes(string path) => Path.Combine(Root, "docker", "kubernetes", path);
 
     public static string Text(string path) => File.ReadAllText(Path.Combine(Root, path));

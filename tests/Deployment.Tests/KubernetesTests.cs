@@ -7,15 +7,13 @@ namespace AkkaKv.Deployment.Tests;
 /// <summary>Checks the base manifests against the Kubernetes API types and against the node's behavior.</summary>
 public sealed class KubernetesTests
 {
-    private static readonly string Image = Path.Combine(Files.Root, "hocon", "docker.conf");
-
     private static V1StatefulSet Set => Manifests.Base.Set;
 
     private static V1PodSpec Pod => Manifests.Base.Template.Spec;
 
     private static V1Container Container => Manifests.Base.Container;
 
-    private static NodeSettings Settings(int pod = 0) => NodeSettings.FromFile(Image, environment: Manifests.Base.EnvironmentOf(pod));
+    private static NodeSettings Settings(int pod = 0) => Manifests.Base.SettingsOf(pod);
 
     /// <summary>Kustomize itself checks its own files.</summary>
     public static TheoryData<string> ObjectFiles => [.. Directory
@@ -25,7 +23,12 @@ public sealed class KubernetesTests
 
     [Theory]
     [MemberData(nameof(ObjectFiles))]
-    public void File_should_have_no_unknown_fields(string file) => Assert.NotEmpty(Manifests.Load(Files.Kubernetes(file)).All);
+    public void File_should_have_no_unknown_fields(string file)
+    {
+        // This directive of a patch is not a field.
+        var text = File.ReadAllText(Files.Kubernetes(file)).Replace(", $patch: delete", "", StringComparison.Ordinal);
+        Assert.NotEmpty(Manifests.Parse(text).All);
+    }
 
     [Fact]
     public void Strict_reading_should_notice_a_field_that_is_misspelt()
@@ -43,10 +46,10 @@ public sealed class KubernetesTests
     }
 
     [Fact]
-    public void Base_should_list_every_file()
+    public void Base_should_list_every_file_except_the_namespace()
     {
         var there = Directory.EnumerateFiles(Files.Kubernetes("base"), "*.yaml").Select(path => Path.GetFileName(path));
-        Assert.Equal(there.Order(), Kustomization.OfBase.Resources.Append("kustomization.yaml").Order());
+        Assert.Equal(there.Order(), Kustomization.OfBase.Resources.Concat(["kustomization.yaml", "namespace.yaml"]).Order());
     }
 
     [Fact]
@@ -85,7 +88,8 @@ public sealed class KubernetesTests
         var headless = Manifests.Base.All.OfType<V1Service>().Single(service => service.Spec.ClusterIP == "None");
         Assert.True(headless.Spec.PublishNotReadyAddresses);
         Assert.Equal(headless.Metadata.Name, Set.Spec.ServiceName);
-        var space = Manifests.Base.All.OfType<V1Namespace>().Single().Metadata.Name;
+        var space = Kustomization.OfBase.Namespace;
+        Assert.Equal(space, Manifests.Load(Files.Kubernetes("base/namespace.yaml")).All.OfType<V1Namespace>().Single().Metadata.Name);
         for (var pod = 0; pod < Settings().Cluster.Expect; pod++)
         {
             var settings = Settings(pod);
@@ -163,7 +167,7 @@ public sealed class KubernetesTests
     {
         var temporary = Container.VolumeMounts.Single(each => each.MountPath == "/tmp");
         Assert.NotNull(Pod.Volumes.Single(volume => volume.Name == temporary.Name).EmptyDir);
-        var mount = Container.VolumeMounts.Single(each => each != temporary);
+        var mount = Container.VolumeMounts.Single(each => each != temporary && each.ReadOnlyProperty != true);
         Assert.Equal(Settings().DataDirectory, mount.MountPath);
         Assert.Equal(Set.Spec.VolumeClaimTemplates.Single().Metadata.Name, mount.Name);
         Assert.Equal(("Retain", "Retain"), (Set.Spec.PersistentVolumeClaimRetentionPolicy.WhenDeleted, Set.Spec.PersistentVolumeClaimRetentionPolicy.WhenScaled));

@@ -3,6 +3,9 @@ namespace AkkaKv.Deployment.Tests;
 /// <summary>A copy of <c>docker/kubernetes</c> where a test can add overlays, as an operator would.</summary>
 internal sealed class ManifestFolder : IDisposable
 {
+    /// <summary>The components of an overlay without TLS or logins.</summary>
+    public const string Open = "../../components/anonymous, ../../components/plaintext";
+
     private readonly string _root = Directory.CreateTempSubdirectory("akkakv-manifests-").FullName;
 
     public ManifestFolder()

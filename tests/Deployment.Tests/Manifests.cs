@@ -1,3 +1,4 @@
+using AkkaKv.Node;
 using k8s;
 using k8s.Models;
 
@@ -6,6 +7,9 @@ namespace AkkaKv.Deployment.Tests;
 /// <summary>Manifests deserialized into Kubernetes client types. Unknown fields are errors.</summary>
 internal sealed class Manifests(IReadOnlyList<object> all)
 {
+    /// <summary>The value of every secret that a variable refers to.</summary>
+    private const string Secret = "0123456789abcdef";
+
     private static readonly Dictionary<string, Type> Types = new()
     {
         ["v1/Namespace"] = typeof(V1Namespace),
@@ -41,16 +45,17 @@ internal sealed class Manifests(IReadOnlyList<object> all)
     /// <inheritdoc cref="Load"/>
     public static Manifests Parse(string yaml) => new([.. KubernetesYaml.LoadAllFromString(yaml, Types, strict: true)]);
 
-    /// <summary>A pod's environment as Kubernetes would build it, without the optional secrets.</summary>
+    /// <summary>A pod's environment as Kubernetes would build it.</summary>
     /// <param name="number">The pod's ordinal in its StatefulSet.</param>
-    public Dictionary<string, string> EnvironmentOf(int number = 0)
+    /// <param name="hasOptionalSecrets">True if the optional secrets exist too.</param>
+    public Dictionary<string, string> EnvironmentOf(int number = 0, bool hasOptionalSecrets = false)
     {
         var environment = new Dictionary<string, string>();
         foreach (var variable in Container.Env)
         {
             if (variable.ValueFrom?.SecretKeyRef is { } secret)
             {
-                Assert.True(secret.Optional, $"{variable.Name} needs {secret.Name}");
+                if (hasOptionalSecrets || secret.Optional != true) environment[variable.Name] = Secret;
                 continue;
             }
 
@@ -64,12 +69,29 @@ internal sealed class Manifests(IReadOnlyList<object> all)
             {
                 null => Expanded(variable.Value, environment),
                 "metadata.name" => $"{Set.Metadata.Name}-{number}",
-                "metadata.namespace" => all.OfType<V1Namespace>().Single().Metadata.Name,
+                "metadata.namespace" => Set.Namespace() ?? Kustomization.OfBase.Namespace,
                 var other => throw new InvalidOperationException(other),
             };
         }
 
         return environment;
+    }
+
+    /// <summary>A pod's environment, with the files of its TLS volume redirected to a local directory.</summary>
+    public Dictionary<string, string> EnvironmentWith(TlsSecret secret, int number = 0)
+    {
+        var environment = EnvironmentOf(number);
+        if (Container.VolumeMounts.SingleOrDefault(mount => mount.Name == "tls") is not { } volume) return environment;
+        var files = environment.Where(each => each.Value.StartsWith($"{volume.MountPath}/", StringComparison.Ordinal)).ToList();
+        foreach (var (name, path) in files) environment[name] = secret[Path.GetFileName(path)];
+        return environment;
+    }
+
+    /// <summary>The settings of a pod's node.</summary>
+    public NodeSettings SettingsOf(int number = 0)
+    {
+        using var secret = new TlsSecret();
+        return NodeSettings.FromFile(Files.ImageSettings, environment: EnvironmentWith(secret, number));
     }
 
     /// <summary>A variable can refer only to earlier ones. Kubernetes leaves other references unexpanded.</summary>

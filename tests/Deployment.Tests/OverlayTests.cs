@@ -9,8 +9,6 @@ namespace AkkaKv.Deployment.Tests;
 /// <summary>Checks the rendered overlays and the node settings that they produce.</summary>
 public sealed partial class OverlayTests : IDisposable
 {
-    private static readonly string Image = Path.Combine(Files.Root, "hocon", "docker.conf");
-
     private static readonly string[] Zones = ["zone-a", "zone-b", "zone-c"];
 
     private readonly ManifestFolder _folder = new();
@@ -26,6 +24,8 @@ public sealed partial class OverlayTests : IDisposable
             var made = await _folder.BuildAsync(overlay);
             // An apply would reset the replica count and remove any nodes added since.
             Assert.Null(made.Set.Spec.Replicas);
+            // Deleting or pruning the namespace would delete the volume claims.
+            Assert.Empty(made.All.OfType<V1Namespace>());
             Assert.All(made.Set.Spec.Selector.MatchLabels, label => Assert.Equal(label.Value, made.Template.Metadata.Labels[label.Key]));
             var kinds = made.All.Where(one => one is not (V1Job or V1CronJob)).Select(one => one.GetType());
             Assert.Equal(Manifests.Base.All.Select(one => one.GetType()).Order(ByName), kinds.Order(ByName));
@@ -36,11 +36,11 @@ public sealed partial class OverlayTests : IDisposable
     [ProgramFact("kustomize")]
     public async Task Overlays_should_produce_their_intended_settings()
     {
-        var small = Settings(await _folder.BuildAsync("overlays/small"));
+        var small = (await _folder.BuildAsync("overlays/small")).SettingsOf();
         Assert.Equal(16777216, small.MemtableBytes);
 
         var autoscale = await _folder.BuildAsync("overlays/autoscale");
-        var scaling = Settings(autoscale).Autoscale;
+        var scaling = autoscale.SettingsOf().Autoscale;
         Assert.Equal((AutoscaleMode.On, autoscale.Set.Metadata.Name), (scaling.Mode, scaling.Kubernetes!.StatefulSet));
         Assert.Equal("1000", autoscale.EnvironmentOf()["AKKAKV_CPU_REQUEST_MILLICORES"]);
         Assert.True(autoscale.Template.Spec.AutomountServiceAccountToken);
@@ -49,33 +49,44 @@ public sealed partial class OverlayTests : IDisposable
         Assert.Subset(rule.Verbs.ToHashSet(), new HashSet<string> { "get", "update" });
     }
 
-    [ProgramFact("kustomize")]
-    public async Task Tls_should_disable_plaintext_on_all_ports()
+    [Fact]
+    public void Base_should_use_TLS_on_all_ports()
     {
-        var made = await _folder.BuildAsync("overlays/tls");
-        using var secret = new TlsSecret();
+        var security = Manifests.Base.SettingsOf().Security;
 
-        var settings = Settings(made, secret);
+        Assert.NotNull(security.Remote);
+        Assert.NotNull(security.Http);
+        Assert.Equal(["HTTPS"], SchemesOfProbes(Manifests.Base));
+        Assert.Equal("https", Manifests.Base.Template.Metadata.Annotations["prometheus.io/scheme"]);
+    }
 
-        Assert.NotNull(settings.Security.Remote);
-        Assert.NotNull(settings.Security.Http);
-        Assert.Empty(settings.Security.OpenDoors);
-        V1Probe[] probes = [made.Container.StartupProbe, made.Container.LivenessProbe, made.Container.ReadinessProbe];
-        Assert.All(probes, probe => Assert.Equal("HTTPS", probe.HttpGet.Scheme));
-        Assert.Equal("https", made.Template.Metadata.Annotations["prometheus.io/scheme"]);
+    [ProgramFact("kustomize")]
+    public async Task Open_overlay_should_need_no_secret_and_give_the_cli_the_token_of_its_node()
+    {
+        var overlay = _folder.Overlay("ours", $"resources: [../../base, ../../backup]\ncomponents: [{ManifestFolder.Open}]\n");
+
+        var made = await _folder.BuildAsync(overlay);
+
+        var settings = made.SettingsOf();
+        Assert.True(settings.Security is { Remote: null, Http: null });
+        Assert.Equal(["HTTP"], SchemesOfProbes(made));
+        Assert.DoesNotContain("prometheus.io/scheme", made.Template.Metadata.Annotations.Keys);
+        Assert.DoesNotMatch("(?i)tls|https|patch", KubernetesYaml.SerializeAll([made.Set, made.All.OfType<V1CronJob>().Single()]));
+        var secrets = made.Container.Env.Select(variable => variable.ValueFrom?.SecretKeyRef).OfType<V1SecretKeySelector>();
+        Assert.All(secrets, secret => Assert.True(secret.Optional));
+        Assert.Equal($"{settings.DataDirectory}/admin-token", made.EnvironmentOf()["AKKAKV_ADMIN_TOKEN_FILE"]);
     }
 
     [ProgramTheory("kustomize")]
-    [InlineData("../../components/redis", false)]
-    [InlineData("../../components/users, ../../components/redis", true)]
+    [InlineData("../../components/redis", true)]
+    [InlineData($"{ManifestFolder.Open}, ../../components/redis", false)]
     public async Task Redis_component_should_open_the_port_only_to_clients(string components, bool usesTls)
     {
         var made = await _folder.BuildAsync(_folder.Overlay("ours", $"resources: [../../base]\ncomponents: [{components}]\n"));
-        using var secret = new TlsSecret();
 
-        var settings = Settings(made, secret);
+        var settings = made.SettingsOf();
 
-        Assert.Null(Settings(Manifests.Base).Redis);
+        Assert.Null(Manifests.Base.SettingsOf().Redis);
         var port = made.Container.Ports.Single(port => port.Name == "redis").ContainerPort;
         Assert.Equal(("*", port), (settings.Redis!.Host, settings.Redis.Port));
         Assert.Equal(usesTls, settings.Security.OpenDoors.Count == 0);
@@ -113,7 +124,7 @@ public sealed partial class OverlayTests : IDisposable
     public async Task Zones_should_have_separate_stateful_sets_in_one_cluster()
     {
         var zones = await Task.WhenAll(Zones.Select(zone => _folder.BuildAsync(_folder.Copy("overlays/racks", zone, "zone-a", zone))));
-        var nodes = zones.Select(zone => Settings(zone)).ToList();
+        var nodes = zones.Select(zone => zone.SettingsOf()).ToList();
 
         Assert.Equal(3, zones.Select(zone => zone.Set.Metadata.Name).Distinct().Count());
         Assert.Equal(3, nodes.Select(node => node.Name).Distinct().Count());
@@ -148,8 +159,7 @@ public sealed partial class OverlayTests : IDisposable
 
         var made = await _folder.BuildAsync(_folder.Overlay("ours", $"{manual}namespace: elsewhere\n"));
 
-        using var secret = new TlsSecret();
-        var settings = Settings(made, secret);
+        var settings = made.SettingsOf();
         Assert.NotNull(settings.Security.Remote);
         Assert.Equal("akkakv-0.akkakv-nodes.elsewhere.svc.cluster.local", settings.PublicHost);
         Assert.Contains($"{settings.PublicHost}:{settings.RemotePort}", settings.Cluster.SeedNodes);
@@ -163,20 +173,9 @@ public sealed partial class OverlayTests : IDisposable
 
     private static Comparer<Type> ByName { get; } = Comparer<Type>.Create((one, other) => string.CompareOrdinal(one.Name, other.Name));
 
-    /// <summary>The first node's settings, with the secret's files redirected to a local directory.</summary>
-    private static NodeSettings Settings(Manifests made, TlsSecret? secret = null)
-    {
-        var environment = made.EnvironmentOf();
-        foreach (var (name, path) in environment.Where(variable => variable.Key.EndsWith("_FILE", StringComparison.Ordinal)).ToList())
-        {
-            Assert.Equal(made.Container.VolumeMounts.Single(mount => mount.Name == "tls").MountPath, Path.GetDirectoryName(path));
-            environment[name] = secret![Path.GetFileName(path)];
-        }
-
-        // The secret with the token is optional, except with the users component, whose job needs it too.
-        if (environment.ContainsKey("AKKAKV__CLUSTER__START_ENFORCED")) environment["AKKAKV__HTTP__ADMIN_TOKEN"] = "0123456789abcdef";
-        return NodeSettings.FromFile(Image, environment: environment);
-    }
+    private static IEnumerable<string> SchemesOfProbes(Manifests made) =>
+        new[] { made.Container.StartupProbe, made.Container.LivenessProbe, made.Container.ReadinessProbe }
+            .Select(probe => probe.HttpGet.Scheme).Distinct();
 
     /// <summary>The example kustomization in the docs, without its header.</summary>
     [GeneratedRegex(@"kind: Kustomization\n(.*?)```", RegexOptions.Singleline)]

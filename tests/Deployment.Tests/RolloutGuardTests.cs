@@ -221,6 +221,8 @@ public sealed class RolloutGuardTests(RolloutGuardTests.ControlPlane plane) : IC
 
     private async Task InstallAsync(string overlay, string set, int pods)
     {
+        var space = await _server.TryAsync($"apiVersion: v1\nkind: Namespace\nmetadata: {{ name: {_space} }}", ["apply", "-f", "-"]);
+        Assert.True(space.ExitCode == 0, space.Error);
         await _server.KubectlAsync("apply", "-k", _folder[_folder.Overlay(set, $"namespace: {_space}\nresources: [../../{overlay}]\n")]);
         await KubectlAsync("scale", $"sts/{set}", $"--replicas={pods}");
         await StartAsync(set, pods);
@@ -305,7 +307,7 @@ public sealed class RolloutGuardTests(RolloutGuardTests.ControlPlane plane) : IC
         {
             if (ExternalPrograms.SkipReason(["kube-apiserver", "kube-controller-manager", "etcd", "kubectl"]) is not null) return;
             await Server.InitializeAsync();
-            await Server.KubectlAsync("apply", "-f", Files.Kubernetes("guard.yaml"));
+            await Server.KubectlAsync("apply", "-f", Files.Kubernetes("guard.yaml"), "-f", Files.Kubernetes("base/namespace.yaml"));
 
             // Policies take effect after a delay. This StatefulSet has one of two pods ready until the controllers start.
             await Server.KubectlAsync("apply", "-k", Files.Kubernetes("base"));

@@ -12,7 +12,7 @@ namespace AkkaKv.Deployment.Tests;
 public sealed class ScrapeJobTests(ApiServer server) : IClassFixture<ApiServer>
 {
     [ProgramFact("prometheus", "kube-apiserver", "etcd", "kubectl", "kustomize")]
-    public async Task Prometheus_should_scrape_a_pod_of_the_tls_overlay_by_its_address()
+    public async Task Prometheus_should_scrape_a_pod_with_TLS_by_its_address()
     {
         using var secret = new TlsSecret();
         using var folder = new ManifestFolder();
@@ -26,7 +26,7 @@ public sealed class ScrapeJobTests(ApiServer server) : IClassFixture<ApiServer>
             }
             """));
         await node.WhenServing;
-        await CreatePodAsync((await folder.BuildAsync("overlays/tls")).Template, metrics);
+        await CreatePodAsync((await folder.BuildAsync("base")).Template, metrics);
 
         await File.WriteAllTextAsync(folder["prometheus.yaml"], "global: { scrape_interval: 2s }\n"
             + Files.Text("docker/monitoring/prometheus-kubernetes.yaml")
@@ -69,6 +69,7 @@ public sealed class ScrapeJobTests(ApiServer server) : IClassFixture<ApiServer>
     /// <summary>Creates a pod from the template, whose metrics port is on loopback.</summary>
     private async Task CreatePodAsync(V1PodTemplateSpec template, int metricsPort)
     {
+        await server.KubectlAsync("apply", "-f", Files.Kubernetes("base/namespace.yaml"));
         await server.KubectlAsync("apply", "-k", Files.Kubernetes("base"));
         var container = template.Spec.Containers.Single();
         container.Ports.Single(port => port.Name == "metrics").ContainerPort = metricsPort;

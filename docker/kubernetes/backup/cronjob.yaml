@@ -60,7 +60,9 @@ spec:
                     fieldRef:
                       fieldPath: metadata.namespace
                 - name: AKKAKV_SERVERS
-                  value: http://akkakv.$(POD_NAMESPACE).svc:8080
+                  value: https://akkakv.$(POD_NAMESPACE).svc:8080
+                - name: AKKAKV_CA
+                  value: /tls/ca.crt
                 - name: AKKAKV_ADMIN_TOKEN
                   valueFrom:
                     secretKeyRef:
@@ -77,3 +79,13 @@ spec:
                 readOnlyRootFilesystem: true
                 capabilities:
                   drop: ["ALL"]
+              volumeMounts:
+                - name: tls
+                  mountPath: /tls
+                  readOnly: true
+          volumes:
+            # Only the CA certificate. The secret's key would let this pod act as a node.
+            - name: tls
+              secret:
+                secretName: akkakv-tls
+                items: [{ key: ca.crt, path: ca.crt }]

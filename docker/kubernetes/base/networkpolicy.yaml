@@ -1,5 +1,5 @@
 # Access to each port (docs/operate/security.md). The Akka port is fully trusted, so it admits only nodes and labeled Akka clients. The HTTP
-# and lane ports give access to every key; .NET clients use lanes as an optional faster path. The metrics port serves only metrics.
+# and lane ports serve the keys; .NET clients use lanes as an optional faster path. The metrics port serves only metrics.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -29,6 +29,7 @@ spec:
         prometheus.io/scrape: "true"
         prometheus.io/port: "9464"
         prometheus.io/path: /metrics
+        prometheus.io/scheme: https
     spec:
       serviceAccountName: akkakv
       # The token grants only the permissions in rbac.yaml.
@@ -88,7 +89,7 @@ spec:
               value: akkakv-nodes.$(POD_NAMESPACE).svc.cluster.local
             - name: AKKAKV__REMOTE__PUBLIC_HOST
               value: $(AKKAKV__NODE__NAME).$(POD_DOMAIN)
-            # A service mesh's sidecar connects from loopback, where the node accepts only the host names that it knows.
+            # The host names that the node accepts where it checks them, as from a service mesh's sidecar.
             - name: AKKAKV__HTTP__HOSTS
               value: >-
                 akkakv, akkakv.$(POD_NAMESPACE), akkakv.$(POD_NAMESPACE).svc, akkakv.$(POD_NAMESPACE).svc.cluster.local,
@@ -108,33 +109,53 @@ spec:
               value: kubernetes
             - name: AKKAKV__AUTOSCALE__KUBERNETES__BOOTSTRAP
               value: "on"
-            # The network policy admits only nodes and selected clients. The "tls" overlay turns this off and enables TLS.
-            - name: AKKAKV__SECURITY__ALLOW_PLAINTEXT
+            - name: AKKAKV__REMOTE__TLS__ENABLED
               value: "on"
+            - name: AKKAKV__REMOTE__TLS__CERTIFICATE_FILE
+              value: /tls/tls.crt
+            - name: AKKAKV__REMOTE__TLS__KEY_FILE
+              value: /tls/tls.key
+            - name: AKKAKV__REMOTE__TLS__AUTHORITIES_FILE
+              value: /tls/ca.crt
+            - name: AKKAKV__HTTP__TLS__ENABLED
+              value: "on"
+            - name: AKKAKV__HTTP__TLS__CERTIFICATE_FILE
+              value: /tls/tls.crt
+            - name: AKKAKV__HTTP__TLS__KEY_FILE
+              value: /tls/tls.key
+            # Used only with the redis component.
+            - name: AKKAKV__REDIS__TLS__ENABLED
+              value: "on"
+            - name: AKKAKV__REDIS__TLS__CERTIFICATE_FILE
+              value: /tls/tls.crt
+            - name: AKKAKV__REDIS__TLS__KEY_FILE
+              value: /tls/tls.key
             - name: AKKAKV__HTTP__ADMIN_TOKEN
               valueFrom:
                 secretKeyRef:
                   name: akkakv-admin
                   key: token
-                  optional: true
-            # The same token, for the CLI in this pod.
+            # For the CLI in this pod.
             - name: AKKAKV_ADMIN_TOKEN
               valueFrom:
                 secretKeyRef:
                   name: akkakv-admin
                   key: token
-                  optional: true
+            - name: AKKAKV_SERVERS
+              value: https://localhost:8080
+            - name: AKKAKV_CA
+              value: /tls/ca.crt
           startupProbe:
-            httpGet: { path: /health/live, port: http }
+            httpGet: { path: /health/live, port: http, scheme: HTTPS }
             periodSeconds: 2
             failureThreshold: 150
           livenessProbe:
-            httpGet: { path: /health/live, port: http }
+            httpGet: { path: /health/live, port: http, scheme: HTTPS }
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
           readinessProbe:
-            httpGet: { path: /health/ready, port: http }
+            httpGet: { path: /health/ready, port: http, scheme: HTTPS }
             periodSeconds: 1
             timeoutSeconds: 2
             # One slow probe should not shift a node's load to the others. A terminating pod gets no traffic regardless of this probe.
@@ -156,9 +177,16 @@ spec:
             # For the CLI's large exports and deletions. It has no size limit, because exceeding one would evict the node.
             - name: tmp
               mountPath: /tmp
+            - name: tls
+              mountPath: /tls
+              readOnly: true
       volumes:
         - name: tmp
           emptyDir: {}
+        - name: tls
+          secret:
+            secretName: akkakv-tls
+            defaultMode: 288
   volumeClaimTemplates:
     - metadata:
         name: data

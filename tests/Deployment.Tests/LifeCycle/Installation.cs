@@ -33,7 +33,14 @@ internal sealed class Installation(TestCluster cluster, TimeSpan timeout, TlsSec
     /// <summary>Creates what must exist before the first apply.</summary>
     public async Task PrepareAsync(ManifestFolder manifests)
     {
-        await cluster.KubectlAsync("apply", "-f", manifests["guard.yaml"], "-f", manifests["base/namespace.yaml"]);
+        await cluster.KubectlAsync("apply", "-f", manifests["guard.yaml"]);
+        await CreateNamespaceAsync(manifests);
+    }
+
+    /// <summary>Creates the namespace with the admin token and the certificate.</summary>
+    public async Task CreateNamespaceAsync(ManifestFolder manifests)
+    {
+        await cluster.KubectlAsync("apply", "-f", manifests["base/namespace.yaml"]);
         await cluster.KubectlAsync("create", "secret", "generic", "akkakv-admin", $"--from-literal=token={_adminToken}");
         if (tls is not null) await cluster.KubectlAsync("create", "secret", "generic", "akkakv-tls", $"--from-file={tls.Folder}");
     }
@@ -51,6 +58,18 @@ internal sealed class Installation(TestCluster cluster, TimeSpan timeout, TlsSec
     {
         string? problem = null;
         return cluster.UntilAsync($"{nodes} nodes are healthy", async () => (problem = await ProblemAsync(nodes)) is null, () => problem!);
+    }
+
+    /// <summary>Waits until a rollout has given three nodes the current image, and they are healthy.</summary>
+    public async Task UntilUpgradedAsync()
+    {
+        foreach (var name in new[] { "akkakv-2", "akkakv-1", "akkakv-0" })
+        {
+            await cluster.UntilAsync($"{name} has the new image", () =>
+                Task.FromResult(cluster.Agent.Pods.Any(pod => pod.Name() == name && pod.Spec.Containers[0].Image == "akkakv:latest")));
+        }
+
+        await UntilHealthyAsync(3);
     }
 
     /// <summary>Reads an admin route of one pod.</summary>

@@ -1,4 +1,3 @@
-using System.Formats.Tar;
 using System.Net;
 using AkkaKv.Cluster.Tests;
 using AkkaKv.Testing;
@@ -52,7 +51,7 @@ public sealed class LifeCycleTests(ITestOutputHelper output)
     public async Task Cluster_should_keep_every_acknowledged_write_through_its_life_cycle()
     {
         using var manifests = new ManifestFolder();
-        var overlay = manifests[manifests.Overlay("ours", Overlay)];
+        var overlay = manifests[manifests.Overlay("ours", $"{Overlay}components: [{ManifestFolder.Open}]\n")];
         await using var cluster = await TestCluster.StartAsync(output);
         // Requests to a pod that was removed get no response.
         using var installation = new Installation(cluster, timeout: TimeSpan.FromSeconds(5));
@@ -101,27 +100,15 @@ public sealed class LifeCycleTests(ITestOutputHelper output)
     /// <summary>Registers the previous release's image, and returns an overlay of that release's own manifests.</summary>
     private static async Task<string> ReleasedOverlayAsync(TestCluster cluster)
     {
-        var source = cluster.CreateDirectory("release");
-        var archive = Path.Combine(source, "source.tar");
-        await Command.RunAsync(Files.Root, "git", "archive", "--output", archive, ReleasedBuild.Second, "docker", "hocon");
-        await TarFile.ExtractToDirectoryAsync(archive, source, overwriteFiles: false);
-        cluster.Context.Images["akkakv:released"] = new ContainerImage(await ReleasedBuild.FolderAsync(ReleasedBuild.Second), source);
-        var overlay = Directory.CreateDirectory(Path.Combine(source, "docker", "kubernetes", "overlays", "ours")).FullName;
-        await File.WriteAllTextAsync(Path.Combine(overlay, "kustomization.yaml"), $"{Overlay}images: [{{ name: akkakv, newTag: released }}]\n");
-        return overlay;
+        var release = await ReleasedManifests.AddAsync(cluster, ReleasedBuild.Second);
+        return release.Overlay(Overlay);
     }
 
     private static async Task UpgradeAsync(TestCluster cluster, Installation installation, string overlay)
     {
         Assert.All(cluster.Agent.Pods, pod => Assert.Equal("akkakv:released", pod.Spec.Containers[0].Image));
         await cluster.KubectlAsync("apply", "-k", overlay);
-        foreach (var name in Enumerable.Reverse(Pods))
-        {
-            await cluster.UntilAsync($"{name} has the new image", () =>
-                Task.FromResult(cluster.Agent.Pods.Any(pod => pod.Name() == name && pod.Spec.Containers[0].Image == "akkakv:latest")));
-        }
-
-        await installation.UntilHealthyAsync(3);
+        await installation.UntilUpgradedAsync();
     }
 
     /// <summary>The first seed node vanishes without closing its connections, and returns with its volume at another address.</summary>

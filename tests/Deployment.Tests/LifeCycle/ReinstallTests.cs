@@ -36,7 +36,7 @@ public sealed class ReinstallTests(ITestOutputHelper output)
         string[] install =
         [
             "install", "akkakv", Chart.Folder, "--create-namespace", Small,
-            "--set=zones={zone-a,zone-b,zone-c},tls.enabled=false,users.enabled=false",
+            "--set=zones={zone-a,zone-b,zone-c},tls.enabled=false,users.enabled=false,secrets.generate=false",
         ];
         await using var cluster = await TestCluster.StartAsync(output);
         await cluster.HelmAsync(install);
@@ -51,6 +51,8 @@ public sealed class ReinstallTests(ITestOutputHelper output)
         Assert.Equal("1 2 1", await cluster.KubectlAsync("get", "statefulsets", "-o", "jsonpath={.items[*].spec.replicas}"));
         var read = await cluster.ExecAsync("akkakv-zone-b-1", ["akkakv", "get", "name", "--timeout", "60s"]);
         Assert.Contains("stored", read, StringComparison.Ordinal);
+        // There is no secret with an admin token, so the CLI reads the one that its node has written.
+        await cluster.ExecAsync("akkakv-zone-b-1", ["akkakv", "cluster", "rules"]);
     }
 
     /// <summary>Without a stored ring, the first pod starts three nodes. The fourth is known only to the others.</summary>
@@ -61,7 +63,8 @@ public sealed class ReinstallTests(ITestOutputHelper output)
         await using var cluster = await TestCluster.StartAsync(output);
         using var installation = new Installation(cluster, timeout: TimeSpan.FromSeconds(5));
         await installation.PrepareAsync(manifests);
-        await cluster.KubectlAsync("apply", "-k", manifests["overlays/small"]);
+        var overlay = manifests[manifests.Overlay("ours", $"resources: [../small]\ncomponents: [{ManifestFolder.Open}]\n")];
+        await cluster.KubectlAsync("apply", "-k", overlay);
         await GrowAsync(cluster, "akkakv", replicas: Nodes);
         await installation.UntilHealthyAsync(Nodes);
         await cluster.ExecAsync("akkakv-0", ["akkakv", "put", "name", "stored", "--timeout", "60s"]);
@@ -69,7 +72,7 @@ public sealed class ReinstallTests(ITestOutputHelper output)
         await cluster.KubectlAsync("delete", "statefulset", "akkakv");
         await UntilDeletedAsync(cluster);
         await cluster.KubectlAsync("delete", "pvc", "data-akkakv-0");
-        await cluster.KubectlAsync("apply", "-k", manifests["overlays/small"]);
+        await cluster.KubectlAsync("apply", "-k", overlay);
 
         await installation.UntilHealthyAsync(Nodes);
         var read = await cluster.ExecAsync("akkakv-0", ["akkakv", "get", "name", "--timeout", "60s"]);

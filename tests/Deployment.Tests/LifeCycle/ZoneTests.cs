@@ -14,8 +14,8 @@ public sealed class ZoneTests(ITestOutputHelper output)
     /// <remarks>
     /// A strong key waits for its new owners to start. Three that start together on the test's CPUs can exceed the default request timeout.
     /// </remarks>
-    private const string Settings = """
-        components: [../../components/autoscale, ../../components/small]
+    private const string Settings = $$"""
+        components: [{{ManifestFolder.Open}}, ../../components/autoscale, ../../components/small]
         patches:
           - target: { kind: StatefulSet }
             patch: |

@@ -20,10 +20,12 @@ public sealed class SmokeTests(BuiltRelease release) : IClassFixture<BuiltReleas
     public async Task Arm64_archive_should_keep_its_data_under_qemu() =>
         await RunLifeAsync(new Platform("run-arm64", await ExtractAsync("linux-arm64")) { Nodes = 1 });
 
-    [ProgramFact("bwrap")]
+    [ProgramFact("bwrap", "kustomize")]
     public async Task Archive_should_keep_its_data_with_the_restrictions_of_a_pod()
     {
-        var pod = new PodPlatform(await ExtractAsync(NativeRuntime));
+        using var manifests = new ManifestFolder();
+        var overlay = manifests.Overlay("ours", $"resources: [../../base]\ncomponents: [{ManifestFolder.Open}]\n");
+        var pod = new PodPlatform(await ExtractAsync(NativeRuntime), await manifests.BuildAsync(overlay));
         var probe = pod.InSandbox(_folder["probe"], "/bin/sh", "-c", "id -u; find / -maxdepth 1 -writable | sort");
         Assert.Equal("1654\n/data\n/tmp\n", await Command.RunAsync(_folder.Path, probe[0], probe[1..]));
 

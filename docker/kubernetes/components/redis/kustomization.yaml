@@ -1,4 +1,4 @@
-# Serves Redis clients on port 6379 of the service (docs/operate/kubernetes.md). With the tls component, the port accepts only TLS.
+# Serves Redis clients on port 6379 of the service (docs/operate/kubernetes.md). Like the others, the port requires TLS.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

@@ -1,4 +1,5 @@
-# Creates the user "root" if it does not exist, and enforces access control, which an existing cluster may not do yet.
+# Creates the user "root" if it does not exist. A new cluster requires logins from its start. The job never changes the access mode, because
+# that would lock out the clients of a cluster that is still open.
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -37,12 +38,12 @@ spec:
           image: akkakv:latest
           imagePullPolicy: IfNotPresent
           command: ["sh", "-ec"]
+          # During an upgrade, nodes of 0.5.0 reject --all, so such a grant is repeated until it reaches an upgraded node.
           args:
             - |
               until akkakv ready; do sleep 2; done
               akkakv user list --json | grep -q '"name": *"root"' || akkakv user add root --password-file /secret/password
-              akkakv user grant root admin
-              akkakv user mode enforced
+              until akkakv user grant root admin --all; do sleep 2; done
           env:
             - name: POD_NAMESPACE
               valueFrom:

@@ -1,4 +1,4 @@
-# TLS, users and scheduled backups. Create the secrets first (docker/kubernetes/README.md).
+# The base with an administrator and scheduled backups. Create the secrets first (docker/kubernetes/README.md).
 #   kubectl apply -k docker/kubernetes/overlays/secure
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization

@@ -16,16 +16,9 @@ spec:
                     fieldRef:
                       fieldPath: metadata.namespace
                 - name: AKKAKV_SERVERS
-                  value: https://akkakv.$(POD_NAMESPACE).svc:8080
-                - name: AKKAKV_CA
-                  value: /tls/ca.crt
+                  value: http://akkakv.$(POD_NAMESPACE).svc:8080
+                - { name: AKKAKV_CA, $patch: delete }
               volumeMounts:
-                - name: tls
-                  mountPath: /tls
-                  readOnly: true
+                - { name: tls, mountPath: /tls, $patch: delete }
           volumes:
-            # Only the CA certificate. The secret's key would let this pod act as a node.
-            - name: tls
-              secret:
-                secretName: akkakv-tls
-                items: [{ key: ca.crt, path: ca.crt }]
+            - { name: tls, $patch: delete }

@@ -1,4 +1,5 @@
-# Enables TLS between nodes and for HTTP. The akkakv-tls secret must contain tls.crt, tls.key and ca.crt (docker/kubernetes/README.md).
+# Turns off TLS on every port. Anyone who reaches the Akka port can then act as a node, so the nodes start only with the anonymous
+# component, or with akkakv.remote.firewalled (docker/kubernetes/README.md).
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:

@@ -1,7 +1,0 @@
-#   kubectl apply -k docker/kubernetes/overlays/tls
-apiVersion: kustomize.config.k8s.io/v1beta1
-kind: Kustomization
-resources:
-  - ../../base
-components:
-  - ../../components/tls
