@@ -153,15 +153,21 @@ internal sealed class ClientOptions
         Login = UserLogin.Read(terminal),
         Authorities = AuthoritiesOf(parsed, terminal),
         Certificate = Access.ReadCertificate(
-            parsed.GetValue(_certificate) ?? terminal.Environment(Access.CertificateVariable) ?? "",
-            parsed.GetValue(_certificateKey) ?? terminal.Environment(Access.KeyVariable) ?? ""),
+            CertificateFileOf(parsed, terminal), parsed.GetValue(_certificateKey) ?? terminal.Environment(Access.KeyVariable) ?? ""),
     };
+
+    private string CertificateFileOf(ParseResult parsed, Terminal terminal) =>
+        parsed.GetValue(_certificate) ?? terminal.Environment(Access.CertificateVariable) ?? "";
 
     private string TokenOf(ParseResult parsed, Terminal terminal)
     {
         if (TokenFileOf(parsed, terminal) is not { } file)
             return parsed.GetValue(_token) ?? terminal.Environment(Access.TokenVariable) ?? "";
-        return File.Exists(file) ? PasswordInput.FromFile(file, "token") : throw CliException.Usage(
+        if (File.Exists(file)) return PasswordInput.FromFile(file, "token");
+        // A container keeps the variable after its node has deleted the file.
+        var hasLogin = UserLogin.Read(terminal) is not null || CertificateFileOf(parsed, terminal).Length > 0;
+        if (hasLogin && parsed.GetValue(_tokenFile) is null) return "";
+        throw CliException.Usage(
             $"The token file '{file}' does not exist, or its directory belongs to another user.",
             "A node deletes its own token once the cluster has an administrator. In that case, log in instead.");
     }

@@ -56,7 +56,6 @@ public sealed class ClosedNodeCommandTests : IDisposable
 
     private static void LogIn(InProcessCluster cluster)
     {
-        cluster.Environment.Remove("AKKAKV_ADMIN_TOKEN_FILE");
         cluster.Environment["AKKAKV_USER"] = "root";
         cluster.Environment["AKKAKV_PASSWORD"] = "a long password";
     }
