@@ -11,6 +11,8 @@ namespace AkkaKv.Cli;
 /// <summary>The options shared by all commands that connect to a cluster.</summary>
 internal sealed class ClientOptions
 {
+    private static readonly TimeSpan TokenFileWait = TimeSpan.FromSeconds(15);
+
     private readonly Option<string[]> _servers = new("--server", "-s")
     {
         Description = "HTTP address of a node, or a local port; repeat for failover "
@@ -95,13 +97,13 @@ internal sealed class ClientOptions
         terminal.WriteJsonLine(json.WriteTo);
     }
 
-    /// <summary>Waits, up to the command's timeout, for a node that is starting to write the token file.</summary>
+    /// <summary>Waits a short time for a node that is starting to write the token file.</summary>
     public async Task WaitForTokenFileAsync(ParseResult parsed, Terminal terminal, CancellationToken cancellationToken)
     {
         if (TokenFileOf(parsed, terminal) is not { Length: > 0 } file || File.Exists(file)) return;
         if (!IsJson(parsed)) terminal.Warn($"Waiting for {file}, which does not exist yet or belongs to another user.");
         var started = terminal.Time.GetTimestamp();
-        while (!File.Exists(file) && terminal.Time.GetElapsedTime(started) < TimeoutOf(parsed))
+        while (!File.Exists(file) && terminal.Time.GetElapsedTime(started) < TokenFileWait)
             await Task.Delay(TimeSpan.FromMilliseconds(200), terminal.Time, cancellationToken);
     }
 
@@ -169,7 +171,7 @@ internal sealed class ClientOptions
         if (hasLogin && parsed.GetValue(_tokenFile) is null) return "";
         throw CliException.Usage(
             $"The token file '{file}' does not exist, or its directory belongs to another user.",
-            "A node deletes its own token once the cluster has an administrator. In that case, log in instead.");
+            "If the cluster has an administrator, log in instead. Otherwise, a node writes a new token when it restarts.");
     }
 
     /// <summary>An option takes precedence over a variable, and of the variables, the token itself does.</summary>

@@ -20,19 +20,20 @@ internal static class FinalizeCommand
             using var connection = client.Connect(parsed, terminal);
             var request = new KvRequest { Method = HttpMethod.Post, Target = "/cluster/finalize", AttemptLimit = Timeout };
             var response = await connection.TryEachServerAsync(request, client.TimeoutOf(parsed), cancellationToken);
-            if (response.Status == HttpStatusCode.NotFound)
-            {
-                throw new CliException(
-                    ExitCode.Failed, $"Cannot finalize the upgrade: the node at {response.Server.Authority} runs an earlier release.",
-                    "Upgrade every node, and retry.");
-            }
-
+            if (response.Status == HttpStatusCode.NotFound) throw EarlierRelease(response);
             if (!response.IsSuccess) throw AdminQuery.Refusal(response);
             var version = AdminQuery.Read<UpgradeStatus>(response).FinalizedVersion;
+            // A node that is not upgraded yet reports that the upgrade to its own version is finalized.
+            if (!Version.TryParse(version, out var finalized) || finalized < Version.Parse(UpgradeLevel.Latest.Version))
+                throw EarlierRelease(response);
             client.Show(parsed, terminal, response, _ => terminal.WriteLine(
                 $"The upgrade to version {version} is finalized. Earlier releases can no longer run in this cluster."));
             return (int)ExitCode.Success;
         });
         return command;
     }
+
+    private static CliException EarlierRelease(KvResponse response) => new(
+        ExitCode.Failed, $"Cannot finalize the upgrade: the node at {response.Server.Authority} runs an earlier release.",
+        "Upgrade every node, and retry.");
 }

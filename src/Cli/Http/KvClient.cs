@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Sockets;
 using AkkaKv.Protocol;
@@ -97,6 +98,7 @@ internal sealed class KvClient : IDisposable
         // The notice would announce a timeout at which the command does not end.
         var tried = request.IsLongRunning || request.IsOptional ? new TriedServers(notify: null, timeout, _time) : Begin(timeout);
         var extensions = 0;
+        var tokenRejections = 0;
         KvResponse? lastError = null;
         var isUncertain = false;
         var mayHaveChanged = false;
@@ -106,6 +108,15 @@ internal sealed class KvClient : IDisposable
             var left = timeout - _time.GetElapsedTime(started);
             var limit = left < request.AttemptLimit ? left : request.AttemptLimit;
             var attempt = await tried.AwaitAsync(server, TryAsync(request, server, limit, isUncertain, cancellationToken));
+            // A token that a node has written to its data directory works only on that node.
+            var rejectsToken = _access.Token.Length > 0 && attempt.Response is { Status: HttpStatusCode.Unauthorized, NeedsToken: true };
+            if (rejectsToken) tokenRejections++;
+            if (rejectsToken && tokenRejections < _servers.Count)
+            {
+                _servers.Failed(server);
+                continue;
+            }
+
             if (attempt.Response is { IsWorthRetrying: false } response)
             {
                 _servers.Succeeded(server);

@@ -243,6 +243,17 @@ public sealed class AdminCommandTests
     }
 
     [Fact]
+    public async Task Finalize_should_fail_if_a_node_of_the_previous_release_reports_success()
+    {
+        await using var server = await ServerAsync("""{"finalized":true,"version":"0.5.0","finalizedVersion":"0.5.0"}""");
+
+        var run = await CliRun.Of("cluster", "finalize", "--server", server.Address.ToString());
+
+        Assert.Equal((ExitCode.Failed, ""), (run.ExitCode, run.Text));
+        Assert.Contains("runs an earlier release", run.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Token_file_should_yield_to_a_token_and_not_be_needed_for_readiness()
     {
         using var folder = new TemporaryFolder();

@@ -36,6 +36,19 @@ public sealed class ClosedNodeCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task Token_of_one_node_should_be_enough_for_a_backup_through_all()
+    {
+        await using var cluster = await InProcessCluster.StartAsync(3, "security.allow-anonymous = on");
+        await cluster.PutAsync(("card/7", "4111"));
+        string[] others = ["--server", cluster.AddressOf(1), "--server", cluster.AddressOf(2)];
+
+        await cluster.JsonAsync(["backup", "create", _folder["backups"], .. others]);
+
+        var rejected = await cluster.RunAsync(["backup", "create", _folder["backups"], "--token", "not-the-token-of-any", .. others]);
+        Assert.Contains("requires the admin token of", rejected.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Config_should_report_that_a_running_open_cluster_needs_the_setting()
     {
         await using var cluster = await InProcessCluster.StartAsync(1);

@@ -69,6 +69,25 @@ public sealed class PeerLaneActorTests : TestKit
         AwaitAssert(() => Assert.True(Peer.IsOpen));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Lane_should_open_only_with_the_ring_of_the_peer_or_after_a_time_limit(bool getsRing)
+    {
+        _lane.Tell(Hello());
+        var session = Expect<LaneHello>().Session;
+        _lane.Tell(new LaneWelcome(session, Hello() with { RingEpoch = 2 }));
+        _lane.Tell(Hello());
+        Expect<LaneWelcome>();
+        Assert.False(Peer.IsOpen);
+
+        if (getsRing) _node.Parts.Lifecycle.Use(new Ring(_node.Document with { Epoch = 2 }));
+        else _node.Time.Advance(_node.Parts.Context.Settings.LaneSilence);
+        _lane.Tell(new LaneWelcome(session, Hello() with { RingEpoch = 3 }));
+
+        AwaitAssert(() => Assert.True(Peer.IsOpen), Eventually.Limit);
+    }
+
     [Fact]
     public void Hello_should_be_repeated_under_one_session_until_it_is_answered()
     {

@@ -239,6 +239,13 @@ internal sealed class PeerLaneActor : LaneActor
 
     private void OnWelcome(LaneWelcome welcome)
     {
+        if (_handshake.MustFetchRing(welcome))
+        {
+            // The next tick repeats the hello.
+            _delivery.IsBehind(welcome.Self.RingEpoch);
+            return;
+        }
+
         if (!_handshake.OnWelcome(welcome, Sender)) return;
         if (_peers.Features.RefusalOf(welcome.Self) is { } reason)
         {

@@ -15,7 +15,7 @@ internal sealed class AccessControl
 {
     public static readonly Unauthorized LoginRequired = new(
         "This cluster requires a login. Send a user name and password, or a certificate from the cluster's client CA. "
-        + "For the CLI, set AKKAKV_USER and AKKAKV_PASSWORD, or AKKAKV_CLIENT_CERT.");
+        + "For the CLI, set AKKAKV_USER and AKKAKV_PASSWORD, or AKKAKV_CLIENT_CERT. A new cluster needs 'akkakv user init' first.");
 
     private static readonly Unauthorized LoginRevoked =
         new("The user has been removed or has a new password, or its certificate has been revoked. Log in again.");

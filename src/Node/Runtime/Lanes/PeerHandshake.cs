@@ -34,6 +34,9 @@ internal sealed class PeerHandshake(
     private bool _isReportConfirmed;
     private RingDocument? _ring = node.Ring?.Document;
 
+    /// <summary>The session of the latest welcome, with the peer's ring epoch and the time of the first welcome in that session.</summary>
+    private (ulong Session, long RingEpoch, long At) _firstWelcome;
+
     /// <summary>The number of this node's event loops.</summary>
     public required int Loops { get; init; }
 
@@ -85,6 +88,19 @@ internal sealed class PeerHandshake(
 
     public LaneWelcome Welcome(LaneHello hello) =>
         new(hello.Session, Hello(hello.Session)) { HasWitnessedRestart = _peerDisk.HasWitnessedRestart(hello), Echo = hello.SentAt };
+
+    /// <summary>
+    /// True if the lane must stay closed until this node has the peer's ring. A node that was down or cut off would otherwise serve current
+    /// data under an access policy that has been replaced.
+    /// </summary>
+    /// <remarks>Only the first welcome counts, and only for a limited time, so that nothing can keep the lane closed.</remarks>
+    public bool MustFetchRing(LaneWelcome welcome)
+    {
+        if (outbox.IsOpen || welcome.Session != Session || node.Ring is not { } ring) return false;
+        var now = Monotonic.Milliseconds(node.Time);
+        if (_firstWelcome.Session != Session) _firstWelcome = (Session, welcome.Self.RingEpoch, now);
+        return ring.Epoch < _firstWelcome.RingEpoch && now - _firstWelcome.At < node.Settings.LaneSilence.TotalMilliseconds;
+    }
 
     /// <summary>Returns true if the outbound direction is closed, and the peer's identity and disk allow it to open.</summary>
     public bool OnWelcome(LaneWelcome welcome, IActorRef sender)

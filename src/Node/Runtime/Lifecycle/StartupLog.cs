@@ -58,7 +58,7 @@ internal static class StartupLog
         else if (token.Value.Length > 0)
         {
             log.Warning(
-                "This node's admin token is in {0} until the cluster has an administrator. To add the first one, run " +
+                "This node's admin token is in {0} until the cluster has an administrator. If it has none yet, run " +
                 "'akkakv user init root --token-file {0}' against this node", token.FilePath);
         }
     }
