@@ -55,7 +55,7 @@ public sealed class CertificateRevocationTests
     {
         var access = Enforced.WithoutCertificates("root", At(Noon)).WithoutUserAndCertificates("app", At(Noon));
         var request = TestRestores.Request(TestRestores.Ring() with { Access = access });
-        var target = TestRestores.Ring() with { Access = AccessPolicy.Empty.User("root") };
+        var target = TestRestores.Ring() with { Access = AccessPolicy.Empty.User("root").WithMode(AccessMode.Enforced) };
         var upgraded = Rings.Before(GatedFeature.CertificateRevocation.Level, target);
 
         var refusal = Assert.Throws<RingChangeException>(() => RestoreRing.Of(upgraded, request, At(Noon), minimumToken: 1));
