@@ -70,7 +70,9 @@ internal sealed class NamespaceCluster : IAsyncDisposable
     public void Begin(int node, string? program = null)
     {
         _loops?.PrepareStart(node, FileOf(node));
-        _nodes[node] = AkkaKvProcess.StartIn(Network.NameOf(node), program, "node", "--config", FileOf(node));
+        // Earlier releases are open without this setting, and reject it.
+        string[] open = program is null ? ["--set", "akkakv.security.allow-anonymous=on"] : [];
+        _nodes[node] = AkkaKvProcess.StartIn(Network.NameOf(node), program, ["node", "--config", FileOf(node), .. open]);
     }
 
     /// <summary>Waits until a node that was started serves.</summary>
@@ -128,7 +130,6 @@ internal sealed class NamespaceCluster : IAsyncDisposable
               http.port = {{Text(HttpPort)}}
               http.admin-token = "{{AdminToken}}"
               security.allow-plaintext = on
-              security.allow-anonymous = on
               cluster.seed-nodes = [{{string.Join(", ", seeds)}}]
               cluster.expect = {{Text(Count)}}
               log-level = warning
