@@ -15,7 +15,8 @@ internal sealed class StoredObjects(JsonTree storedDocument, JsonTree? beforeDoc
             Add(storedDocument, beforeDocument);
         }
 
-        return _byOrigin.TryGetValue(origin, out var found) ? found : null;
+        // A patch treats a value of another kind as new, and would look it up again without end.
+        return _byOrigin.TryGetValue(origin, out var found) && found.Stored.Kind == after.Kind ? found : null;
     }
 
     private void Add(JsonTree stored, JsonTree before)
