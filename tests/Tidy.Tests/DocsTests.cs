@@ -34,6 +34,13 @@ public partial class DocsTests
     }
 
     [Fact]
+    public void Every_page_beside_the_code_should_be_linked_from_the_architecture_page()
+    {
+        var linked = LinksOf(Path.Combine(Repository.Root, "docs", "design", "architecture.md")).Select(link => link.File);
+        Assert.Empty(Repository.Files("src", "README.md", "FORMAT.md").Except(linked).Select(Repository.Relative));
+    }
+
+    [Fact]
     public void Code_and_configuration_should_mention_only_existing_pages()
     {
         var broken =
@@ -45,7 +52,7 @@ public partial class DocsTests
     }
 
     [Theory]
-    [InlineData("docs/reference/storage.md", "tests/Storage.Tests/StorageExample.cs")]
+    [InlineData("src/Storage/README.md", "tests/Storage.Tests/StorageExample.cs")]
     public void Page_should_show_the_example_that_is_compiled(string page, string source)
     {
         var example = File.ReadAllText(Path.Combine(Repository.Root, source)).Trim();
@@ -84,6 +91,6 @@ public partial class DocsTests
         ? Path.Exists(file)
         : _pages.TryGetValue(file, out var page) && page.Descendants<HeadingBlock>().Any(heading => heading.GetAttributes().Id == anchor);
 
-    [GeneratedRegex(@"(?<![\w/])(docs/[\w/-]+\.md)(?:#([\w-]+))?")]
+    [GeneratedRegex(@"(?<![\w/])((?:docs|src)/[\w/-]+\.md)(?:#([\w-]+))?")]
     private static partial Regex PagePath();
 }
