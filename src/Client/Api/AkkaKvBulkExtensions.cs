@@ -34,7 +34,7 @@ public static class AkkaKvBulkExtensions
         [OverloadResolutionPriority(1)]
         public Task<long> PutManyAsync<T>(
             IEnumerable<KeyValuePair<string, T>> values, AkkaKvWriteOptions? options, CancellationToken cancellationToken = default) =>
-            client.PutManyAsync(AsAsync(values), options, cancellationToken);
+            client.PutManyAsync(values.ToAsyncEnumerable(), options, cancellationToken);
 
         /// <inheritdoc cref="PutManyAsync{T}(IAkkaKvClient, IEnumerable{KeyValuePair{string, T}}, CancellationToken)"/>
         public Task<long> PutManyAsync<T>(
@@ -64,11 +64,5 @@ public static class AkkaKvBulkExtensions
                 throw new ArgumentException("A scan always uses the cluster's default read quorum. Set only Timeout.", nameof(options));
             return BulkRead.ScanAsync<T>(client, prefix, options, cancellationToken);
         }
-    }
-
-    // .NET 8 has no ToAsyncEnumerable, and the package that adds it conflicts with System.Linq.Async in applications.
-    private static async IAsyncEnumerable<T> AsAsync<T>(IEnumerable<T> values)
-    {
-        foreach (var value in values) yield return value;
     }
 }

@@ -71,11 +71,7 @@ internal sealed class JsonValueSerializer(JsonSerializerOptions options, bool is
     {
         try
         {
-#if NET11_0_OR_GREATER
             return options.GetTypeInfo<T>();
-#else
-            return (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T));
-#endif
         }
         catch (NotSupportedException e)
         {

@@ -51,15 +51,6 @@ internal sealed class FeedProcessorService<T> : BackgroundService, IHostedLifecy
 
     public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-#if !NET11_0_OR_GREATER
-    /// <summary>Before .NET 11, a host that stops because of a failed service exits with 0, and is not restarted.</summary>
-    public override async Task StopAsync(CancellationToken cancellationToken)
-    {
-        await base.StopAsync(cancellationToken).ConfigureAwait(false);
-        if (ExecuteTask is { IsFaulted: true } failed) await failed.ConfigureAwait(false);
-    }
-#endif
-
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)

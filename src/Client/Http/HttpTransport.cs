@@ -258,11 +258,7 @@ internal sealed class HttpTransport : IDisposable
         if (response.Content.Headers.ContentType?.MediaType != "application/json") return null;
         try
         {
-#if NET9_0_OR_GREATER
             await response.Content.LoadIntoBufferAsync(JsonLimitBytes, cancellationToken).ConfigureAwait(false);
-#else
-            await response.Content.LoadIntoBufferAsync(JsonLimitBytes).WaitAsync(cancellationToken).ConfigureAwait(false);
-#endif
             using var json = JsonDocument.Parse(await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false));
             var code = json.RootElement.GetProperty("error").GetString();
             return code is nameof(NotReady) or nameof(Overloaded) or nameof(BadRequest) or "TooManyConnections" or "UnknownHost"

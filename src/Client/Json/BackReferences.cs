@@ -68,7 +68,7 @@ internal static class BackReferences
         }
 
         if (contract is { Kind: JsonTypeInfoKind.None } || value is not IEnumerable items) return false;
-        if (contract is not null && JsonContracts.ElementTypeOf(contract) is { } type && JsonContracts.IsScalar(type, options))
+        if (contract is not null && contract.ElementType is { } type && JsonContracts.IsScalar(type, options))
             return false;
         return ((value as IDictionary)?.Values ?? items).OfType<object>()
             .Any(item => IndexOf(item) >= 0 || LeadsToEnclosingItem(item, options, visited, depth + 1));

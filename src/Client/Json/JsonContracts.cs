@@ -14,21 +14,6 @@ internal static class JsonContracts
     public static bool IsScalar(Type type, JsonSerializerOptions options) =>
         type != typeof(object) && Of(type, options) is { Kind: JsonTypeInfoKind.None };
 
-    /// <summary>The type of a collection's items, or of a dictionary's values; null if unknown.</summary>
-    public static Type? ElementTypeOf(JsonTypeInfo collection)
-    {
-#if NET9_0_OR_GREATER
-        return collection.ElementType;
-#else
-        for (var type = collection.Type; type is not null; type = type.BaseType)
-        {
-            if ((type.GetElementType() ?? type.GenericTypeArguments.LastOrDefault()) is { } element) return element;
-        }
-
-        return null;
-#endif
-    }
-
     /// <summary>True if a property's value can be read from JSON.</summary>
     public static bool CanDeserialize(JsonPropertyInfo property, JsonSerializerOptions options) => CanDeserialize(property, options, []);
 
@@ -46,7 +31,7 @@ internal static class JsonContracts
         if (contract.Kind == JsonTypeInfoKind.None || contract.PolymorphismOptions is not null) return true;
         if (!CanConstruct(contract)) return false;
         if (contract.Kind != JsonTypeInfoKind.Object)
-            return ElementTypeOf(contract) is not { } element || CanDeserialize(element, options, visited);
+            return contract.ElementType is not { } element || CanDeserialize(element, options, visited);
         // An implicit field that cannot be read is never written.
         return contract.Properties.All(property =>
             property.Set is null || ImplicitFields.Contains(contract, property) || CanDeserialize(property, options, visited));

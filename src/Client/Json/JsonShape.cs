@@ -12,7 +12,7 @@ internal readonly record struct JsonShape(JsonTypeInfo? Contract)
 
     /// <summary>The shape of a collection's items, or of a dictionary's values.</summary>
     public JsonShape Item => Contract is { Kind: JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary }
-        ? new(JsonContracts.Of(JsonContracts.ElementTypeOf(Contract), Contract.Options))
+        ? new(JsonContracts.Of(Contract.ElementType, Contract.Options))
         : default;
 
     /// <summary>The properties of an object and of its derived types, except ignored ones.</summary>

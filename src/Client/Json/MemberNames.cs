@@ -55,7 +55,7 @@ internal sealed class MemberNames(JsonSerializerOptions options)
         }
         else if (contract is { Kind: JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary })
         {
-            var element = JsonContracts.ElementTypeOf(contract);
+            var element = contract.ElementType;
             while (reader.Read() && reader.TokenType is not (JsonTokenType.EndObject or JsonTokenType.EndArray))
                 Visit(ref reader, element, ref renamings);
         }

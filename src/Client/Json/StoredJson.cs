@@ -25,11 +25,8 @@ internal sealed class StoredJson
             return;
         }
 
-        var withFields = new JsonSerializerOptions(options) { IncludeFields = true };
-#if NET9_0_OR_GREATER
         // Other writers do not put the type discriminator first.
-        withFields.AllowOutOfOrderMetadataProperties = true;
-#endif
+        var withFields = new JsonSerializerOptions(options) { IncludeFields = true, AllowOutOfOrderMetadataProperties = true };
         if (!options.IncludeFields)
         {
             resolver = new FieldResolver(resolver);
