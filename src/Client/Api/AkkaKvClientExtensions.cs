@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using AkkaKv.Protocol;
 
@@ -89,17 +88,6 @@ public static class AkkaKvClientExtensions
                 var failure => throw RequestBuilder.ExceptionOf((RequestFailure)failure, retry),
             };
         }
-
-        /// <summary>Superseded by <see cref="PutIfAbsentAsync{T}(IAkkaKvClient, string, T, CancellationToken)"/>.</summary>
-        [EditorBrowsable(EditorBrowsableState.Never)]
-        public Task<bool> TryAddAsync<T>(string key, T value, CancellationToken cancellationToken = default) =>
-            client.PutIfAbsentAsync(key, value, null, cancellationToken);
-
-        /// <inheritdoc cref="TryAddAsync{T}(IAkkaKvClient, string, T, CancellationToken)"/>
-        [OverloadResolutionPriority(1)]
-        [EditorBrowsable(EditorBrowsableState.Never)]
-        public Task<bool> TryAddAsync<T>(string key, T value, AkkaKvWriteOptions? options, CancellationToken cancellationToken = default) =>
-            client.PutIfAbsentAsync(key, value, options, cancellationToken);
 
         /// <summary>Deletes a key's value, if it has one.</summary>
         /// <exception cref="AkkaKvRequestException">The value was not removed, or the outcome is unknown.</exception>

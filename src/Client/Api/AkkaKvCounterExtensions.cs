@@ -23,9 +23,7 @@ public static class AkkaKvCounterExtensions
         /// <param name="by">The amount to add; may be negative.</param>
         /// <param name="timeToLive">How long a new counter lives. An existing counter keeps its expiry.</param>
         /// <param name="cancellationToken">Stops the wait, not the request.</param>
-        /// <exception cref="AkkaKvRequestException">
-        /// As for the other overload, or a node's release does not support counters with a TTL.
-        /// </exception>
+        /// <exception cref="AkkaKvRequestException">As for the other overload.</exception>
         public async Task<long> AddAsync(string key, long by, TimeSpan timeToLive, CancellationToken cancellationToken = default) =>
             await SumAsync(client, new Add(KeyText.ToBytes(key), by) { TimeToLive = timeToLive }, cancellationToken).ConfigureAwait(false);
     }

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using AkkaKv.Protocol;
 
 namespace AkkaKv;
@@ -60,21 +59,13 @@ public sealed class AkkaKvSiblingsException : AkkaKvException
 /// <summary>The request timed out. A write may have taken effect, or may do so later.</summary>
 /// <param name="failure">The failure.</param>
 /// <param name="key">The key; null if the request had none.</param>
-/// <param name="repetition">The write to retry.</param>
-public sealed class AkkaKvTimeoutException(RequestFailure failure, string? key = null, WriteRequest? repetition = null)
+/// <param name="retry">The write or transaction to retry.</param>
+public sealed class AkkaKvTimeoutException(RequestFailure failure, string? key = null, IClientRequest? retry = null)
     : AkkaKvException(failure, key)
 {
     /// <summary>
     /// The write or transaction, marked so that it takes effect only once; null if nothing was being written. To send it, call
     /// <see cref="AkkaKvClientExtensions.RetryAsync"/>. Actors get the same request as <see cref="RequestTimeout.Retry"/>.
     /// </summary>
-    public IClientRequest? Retry => (IClientRequest?)Repetition ?? Transaction;
-
-    /// <summary>Superseded by <see cref="Retry"/>, which this is if it writes one key; otherwise null.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public WriteRequest? Repetition { get; } = repetition;
-
-    /// <summary>Superseded by <see cref="Retry"/>, which this is if it is a transaction; otherwise null.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public Transact? Transaction { get; init; }
+    public IClientRequest? Retry { get; } = retry;
 }

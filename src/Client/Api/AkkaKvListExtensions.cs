@@ -7,8 +7,8 @@ namespace AkkaKv;
 /// <summary>Lists keys in ascending byte order, by prefix and range.</summary>
 /// <remarks>
 /// The cost depends on the number of keys returned. A listing is not a snapshot: a key that exists throughout appears exactly once, and a
-/// key that is written or deleted meanwhile may or may not appear. Until enough nodes are upgraded and have built their key indexes, these
-/// methods throw an <see cref="AkkaKvRequestException"/> whose failure is <see cref="IndexNotReady"/>.
+/// key that is written or deleted meanwhile may or may not appear. Until enough nodes have built their key indexes, these methods throw an
+/// <see cref="AkkaKvRequestException"/> whose failure is <see cref="IndexNotReady"/>.
 /// </remarks>
 public static class AkkaKvListExtensions
 {

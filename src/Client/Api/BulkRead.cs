@@ -41,12 +41,7 @@ internal static class BulkRead
                 .ConfigureAwait(false);
             if (reply is not ScanPage page) throw RequestBuilder.ExceptionOf((RequestFailure)reply, null);
             foreach (var row in page.Rows)
-            {
-                // Nodes of earlier releases ignore the prefix.
-                if (row.Key.Span.StartsWith(scan.Prefix.Span))
-                    yield return new AkkaKvEntry<T>(row.Key, row.Row, client.Options.Serializer, decodesOnUse: true);
-            }
-
+                yield return new AkkaKvEntry<T>(row.Key, row.Row, client.Options.Serializer, decodesOnUse: true);
             scan = scan with { Cursor = page.Cursor };
         }
         while (!scan.Cursor.IsEmpty);

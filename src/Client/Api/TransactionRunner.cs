@@ -28,7 +28,7 @@ internal sealed class TransactionRunner(IAkkaKvClient client, CancellationToken 
     private TransactionScheduler Scheduler => TransactionScheduler.Of(client);
 
     public static AkkaKvException ExceptionOf(RequestFailure failure, Transact retry) => failure is RequestTimeout
-        ? new AkkaKvTimeoutException(failure) { Transaction = retry.IsReadOnly ? null : retry }
+        ? new AkkaKvTimeoutException(failure, retry: retry.IsReadOnly ? null : retry)
         : RequestBuilder.ExceptionOf(failure, null);
 
     public async Task<T> RunAsync<T>(Func<AkkaKvTransaction, Task<T>> body)

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Caching.Distributed;
 
 namespace AkkaKv.Protocol;
 
-/// <summary>The <see cref="IDistributedCache"/> behind <c>AddAkkaKvDistributedCache</c> and <c>AkkaKvDistributedCache</c>.</summary>
+/// <summary>The <see cref="IDistributedCache"/> behind <c>AddAkkaKvDistributedCache</c>.</summary>
 /// <remarks>
 /// <para>An entry's expiration times are stored with its value and compared with this process's clock. The value also has a slightly longer
 /// TTL, so that the cluster drops entries that are never read again.</para>

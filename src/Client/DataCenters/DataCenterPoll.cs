@@ -12,9 +12,6 @@ internal sealed class DataCenterPoll(NodeLink link)
     private long _sentAt = long.MinValue / 2;
     private DataCenterStatus? _status;
 
-    /// <summary>False for a node of an earlier release.</summary>
-    public bool IsSupported { get; set; }
-
     /// <summary>See <see cref="DataCenterStatus"/>. True until the node reports otherwise.</summary>
     public bool IsServing { get; private set; } = true;
 
@@ -31,7 +28,7 @@ internal sealed class DataCenterPoll(NodeLink link)
 
     public void SendIfDue(string source, ImmutableArray<string> earlierSources, bool isUrgent, long intervalMilliseconds, long now)
     {
-        if (!IsSupported || !link.IsOpen || now - _sentAt < intervalMilliseconds) return;
+        if (!link.IsOpen || now - _sentAt < intervalMilliseconds) return;
         var body = ProtocolCodec.Encode(new DataCenterQuery(source, now, isUrgent) { EarlierSources = earlierSources });
         if (link.TryEnqueue(QueryNumber, MessageKind.DataCenterQuery, body, now + TimeoutMilliseconds, now)) _sentAt = now;
     }

@@ -199,7 +199,7 @@ internal sealed class DataCenterSelector(ClientSettings settings, IReadOnlyList<
     }
 
     private DataCenterPoll? BestPollIn(string target, long now) =>
-        ServingLinksIn(target).Select(link => link.Poll).MaxBy(poll => (poll.IsSupported, FailbackTo(target).WatermarkOf(poll, now)));
+        ServingLinksIn(target).Select(link => link.Poll).MaxBy(poll => FailbackTo(target).WatermarkOf(poll, now));
 
     /// <summary>The first available data center, beginning with the home, that is not far behind another in the client's writes.</summary>
     private string? FindAlternative()
@@ -208,7 +208,7 @@ internal sealed class DataCenterSelector(ClientSettings settings, IReadOnlyList<
         var available = allowed.Prepend(_home.Name!).Where(IsAvailable).ToList();
         if (available.Count == 0) return null;
         var required = available.Max(_trail.WatermarkOf) - (long)settings.FailbackAfter.TotalMilliseconds / 2;
-        return available.First(name => _trail.WatermarkOf(name) >= required || !ServingLinksIn(name).Any(link => link.Poll.IsSupported));
+        return available.First(name => _trail.WatermarkOf(name) >= required);
     }
 
     private int ReplicasIn(string dataCenter) => ServingLinksIn(dataCenter).Select(link => link.Poll.Replicas).DefaultIfEmpty().Max();

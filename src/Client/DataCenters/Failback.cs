@@ -18,9 +18,6 @@ internal sealed class Failback(ClientSettings settings, Func<bool> hasWritesInFl
 {
     private const int MaximumDoublings = 5;
 
-    /// <summary>A home that runs an earlier release cannot report its lag, and gets this many times as long instead.</summary>
-    private const int UnverifiedWaitFactor = 6;
-
     /// <summary>A watermark is computed from three clocks, each of which rounds to milliseconds.</summary>
     private const long RoundingMilliseconds = 3;
 
@@ -50,7 +47,6 @@ internal sealed class Failback(ClientSettings settings, Func<bool> hasWritesInFl
 
         _availableSince ??= now;
         if (IsPausing) return AdvancePause(target, now);
-        if (!target.IsSupported) return now - _availableSince >= UnverifiedWaitFactor * _wait;
         if (IsStable(now) && now - WatermarkOf(target, now) <= _lagLimit) _pausedAt = now;
         return false;
     }
@@ -70,7 +66,7 @@ internal sealed class Failback(ClientSettings settings, Func<bool> hasWritesInFl
     {
         if (target is null) return $"{name} is unavailable";
         if (target.Obstacle.Length > 0) return target.Obstacle;
-        if (!target.IsSupported || (!IsStable(now) && _doublings == 0)) return $"{name} has not been available for long enough";
+        if (!IsStable(now) && _doublings == 0) return $"{name} has not been available for long enough";
         return $"{name} is not known to have the client's latest writes";
     }
 

@@ -15,7 +15,7 @@ internal sealed class HomeDataCenter(string? named, IReadOnlyList<NodeLink> conf
     /// <summary>True if an address that can change <see cref="Name"/> has neither responded nor failed.</summary>
     public bool IsAwaitingResponse => configured.Take(_undecided).Any(link => link is { IsOpen: false, Error: null });
 
-    /// <param name="fallback">The home if no address names one, as those of an earlier release or of a single data center do not.</param>
+    /// <param name="fallback">The home if no address names one, as in a cluster with a single data center.</param>
     public void Update(string? fallback)
     {
         Name ??= fallback;

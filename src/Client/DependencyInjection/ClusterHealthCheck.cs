@@ -13,14 +13,10 @@ internal sealed class ClusterHealthCheck(IAkkaKvClient client) : IHealthCheck
     /// <summary>It needs no grant, and does not need to exist.</summary>
     private static readonly ReadOnlyMemory<byte> Key = SharedKeys.RunningBackups.ToArray();
 
-    /// <summary>For the earlier releases that do not let clients read <see cref="Key"/>.</summary>
-    private static readonly ReadOnlyMemory<byte> OrdinaryKey = "akkakv/health"u8.ToArray();
-
     /// <inheritdoc/>
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
-        var reply = await ReadAsync(Key, cancellationToken).ConfigureAwait(false);
-        if (reply is Forbidden or BadRequest) reply = await ReadAsync(OrdinaryKey, cancellationToken).ConfigureAwait(false);
+        var reply = await ReadAsync(cancellationToken).ConfigureAwait(false);
         if (reply is RequestFailure failure) return new HealthCheckResult(context.Registration.FailureStatus, failure.Message);
         if (client.DataCenter is not { IsFailedOver: true } dataCenter) return HealthCheckResult.Healthy();
         var reason = dataCenter.StayReason is null ? "" : $" It stays because {dataCenter.StayReason}.";
@@ -28,9 +24,9 @@ internal sealed class ClusterHealthCheck(IAkkaKvClient client) : IHealthCheck
             $"The client has failed over from data center {dataCenter.Home} to {dataCenter.Current}.{reason}");
     }
 
-    private Task<ClientReply> ReadAsync(ReadOnlyMemory<byte> key, CancellationToken cancellationToken)
+    private Task<ClientReply> ReadAsync(CancellationToken cancellationToken)
     {
-        var get = new Get(key) { Timeout = client.Options.Timeout < Limit ? client.Options.Timeout : Limit, IsStrict = true };
+        var get = new Get(Key) { Timeout = client.Options.Timeout < Limit ? client.Options.Timeout : Limit, IsStrict = true };
         return client is LaneClient network ? network.CheckAsync(get, cancellationToken) : client.SendAsync(get, cancellationToken);
     }
 }

@@ -6,11 +6,8 @@ internal abstract record BatchResult
     /// <summary>A node responded to every request.</summary>
     public sealed record Completed(long RingEpoch) : BatchResult;
 
-    /// <summary>A proxy or a node of an earlier release rejected the size of the body. Nothing was executed.</summary>
-    public sealed record TooLarge : BatchResult
-    {
-        public bool IsFromNode { get; init; }
-    }
+    /// <summary>A proxy rejected the size of the body. Nothing was executed.</summary>
+    public sealed record TooLarge : BatchResult;
 
     /// <summary>A node rejected the client's credentials, or requires some. Nothing was executed.</summary>
     public sealed record Denied(RequestFailure Failure) : BatchResult;

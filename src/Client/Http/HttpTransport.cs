@@ -18,6 +18,9 @@ internal sealed class HttpTransport : IDisposable
     /// <summary>Enough for the discovery response of several thousand nodes.</summary>
     private const int JsonLimitBytes = 1024 * 1024;
 
+    /// <summary>Asks a node to name its cluster in the response.</summary>
+    private const string AnyCluster = "*";
+
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ResponseGrace = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan WatchStartTimeout = TimeSpan.FromSeconds(10);
@@ -65,17 +68,20 @@ internal sealed class HttpTransport : IDisposable
             using var request = endpoint.CreateRequest(HttpMethod.Get, endpoint.DiscoveryUri);
             // Lets a TCP load balancer choose another node for the next attempt.
             request.Headers.ConnectionClose = true;
+            request.Headers.Add(BatchFormat.ClusterIdHeader, AnyCluster);
             var client = blocks && IsDirect(endpoint.DiscoveryUri) ? _blocking : _probes;
             using var response = await client.SendAsync(request, timeout.Token).ConfigureAwait(false);
             if (response.IsSuccessStatusCode)
             {
                 var info = EndpointInfo.Parse(await response.Content.ReadAsByteArrayAsync(timeout.Token).ConfigureAwait(false));
-                endpoint.BatchUri = new Uri(request.RequestUri!, $".{BatchFormat.Path}");
-                _lanesUseTls = info.LanesUseTls;
-                return info with { AllowsDirectConnections = AllowsDirectConnections(endpoint, info) };
+                // This response carries no version. Nodes before 0.5.0 differ in that they ignore the cluster header.
+                if (HeaderOf(response, BatchFormat.ClusterIdHeader) is not null) return Accept(endpoint, request.RequestUri!, info);
+                reason = NodeLink.UnsupportedRelease(address);
             }
-
-            reason = Describe(address, response, await ReadNodeErrorAsync(response, timeout.Token).ConfigureAwait(false));
+            else
+            {
+                reason = Describe(address, response, await ReadNodeErrorAsync(response, timeout.Token).ConfigureAwait(false));
+            }
         }
         catch (Exception e) when (IsTransportError(e))
         {
@@ -93,15 +99,13 @@ internal sealed class HttpTransport : IDisposable
         try
         {
             using var response = await SendAsync(address, clusterId, batch, blocks, timeout.Token).ConfigureAwait(false);
-            // A node of an earlier release executes the batch anyway, but its responses do not count.
             if (Mismatch(address, clusterId, response) is { } mismatch)
-                return new BatchResult.Failed(mismatch, MayHaveExecuted: response.IsSuccessStatusCode) { IsFromOtherCluster = true };
+                return new BatchResult.Failed(mismatch, MayHaveExecuted: false) { IsFromOtherCluster = true };
             if (response.IsSuccessStatusCode)
                 return await ReceiveAsync(response, batch.Count, received, timeout.Token).ConfigureAwait(false);
 
+            if (response.StatusCode == HttpStatusCode.RequestEntityTooLarge) return new BatchResult.TooLarge();
             var error = await ReadNodeErrorAsync(response, timeout.Token).ConfigureAwait(false);
-            if (response.StatusCode == HttpStatusCode.RequestEntityTooLarge)
-                return new BatchResult.TooLarge { IsFromNode = error is not null };
             if (DenialOf(response, error) is { } denial) return new BatchResult.Denied(denial);
             if (error?.Code == nameof(Overloaded))
             {
@@ -176,6 +180,14 @@ internal sealed class HttpTransport : IDisposable
         _probes.Dispose();
         _batches.Dispose();
         _blocking.Dispose();
+    }
+
+    /// <summary>Records what a probe has found at the URI that responded, which differs from the endpoint's after a redirect.</summary>
+    private EndpointInfo Accept(HttpEndpoint endpoint, Uri responder, EndpointInfo info)
+    {
+        endpoint.BatchUri = new Uri(responder, $".{BatchFormat.Path}");
+        _lanesUseTls = info.LanesUseTls;
+        return info with { AllowsDirectConnections = AllowsDirectConnections(endpoint, info) };
     }
 
     private async Task<HttpResponseMessage> SendAsync(
@@ -262,7 +274,7 @@ internal sealed class HttpTransport : IDisposable
             using var json = JsonDocument.Parse(await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false));
             var code = json.RootElement.GetProperty("error").GetString();
             return code is nameof(NotReady) or nameof(Overloaded) or nameof(BadRequest) or "TooManyConnections" or "UnknownHost"
-                or nameof(Unauthorized) or nameof(Forbidden) or nameof(TooManyLogins) or nameof(RequestTooLarge)
+                or nameof(Unauthorized) or nameof(Forbidden) or nameof(TooManyLogins)
                 ? new NodeError(code, json.RootElement.GetProperty("message").GetString() ?? "")
                 : null;
         }

@@ -1,12 +1,8 @@
-using System.ComponentModel;
-
 namespace AkkaKv.Protocol;
 
-/// <summary>The class of every <see cref="AkkaKvRequestException"/>, which applications catch instead.</summary>
-/// <remarks>
-/// This type was released in this namespace. One of the same name in <c>AkkaKv</c> would be ambiguous in programs that import both.
-/// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
+/// <summary>
+/// The class of every <see cref="AkkaKvRequestException"/>. Catch that base class, which needs only the <c>AkkaKv</c> namespace.
+/// </summary>
 public class AkkaKvException : AkkaKvRequestException
 {
     /// <summary>Creates an exception for a failure.</summary>

@@ -25,14 +25,6 @@ internal sealed class ClientDispatcher
     /// <summary>How long other links are preferred after one has failed or is not ready.</summary>
     private const int AvoidMilliseconds = 500;
 
-    private static readonly BadRequest LargeTransactionsUnsupported = new(
-        "The node that the request was routed to runs an earlier release, which limits a transaction to 1,000 keys or operations and "
-        + "4 MiB. Nothing was changed. Upgrade every node, or split the transaction.");
-
-    private static readonly BadRequest MergeableUpdatesUnsupported = new(
-        "The node that received the request runs a release without mergeable counters, sets and maps. Nothing was changed. "
-        + "Upgrade every node to 0.5.0 or later, and finalize the upgrade.");
-
     private readonly ClientSettings _settings;
     private readonly IClientPort _port;
     private readonly Random _random;
@@ -182,9 +174,6 @@ internal sealed class ClientDispatcher
                 case BatchResult.TooLarge when batch.Count > 1:
                     SendAgain(request, isCertain: true);
                     break;
-                case BatchResult.TooLarge { IsFromNode: true }:
-                    HandleReply(link, request, LargeTransactionsUnsupported);
-                    break;
                 case BatchResult.TooLarge:
                     HandleReply(link, request, new BadRequest(
                         $"The proxy at {link.Address} rejected a request of {item.Body.Length} bytes as too large. "
@@ -295,8 +284,6 @@ internal sealed class ClientDispatcher
 
     private void HandleReply(NodeLink link, PendingRequest request, ClientReply reply)
     {
-        if (request.Kind == MessageKind.MergeableUpdate && LegacyErrors.IsUnknownKind(reply, request.Kind))
-            reply = MergeableUpdatesUnsupported;
         link.Window.Adapt(reply, link.RequestsInFlight, link.LastReceivedAt);
         _keyWindows.OnReply(request, reply);
         if (reply is Overloaded { IsForOneKey: false } or RateLimited) _earlyHedges.OnOverloaded(Now);
@@ -517,12 +504,6 @@ internal sealed class ClientDispatcher
 
     private bool TrySend(PendingRequest request, NodeLink link, long now)
     {
-        if (request.IsLargeTransaction && link is LaneLink { AcceptsLargeTransactions: false })
-        {
-            End(request, WriteRetries.Report(LargeTransactionsUnsupported, request.IsUncertain));
-            return true;
-        }
-
         if (KeyWindows.RejectionOf(request, now) is { } paced)
         {
             End(request, paced);

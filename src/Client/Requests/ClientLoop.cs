@@ -86,25 +86,22 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
 
     private bool NeedsBlockingHttp => Volatile.Read(ref _blockingRequests) > 0 && _pool.IsStarved;
 
-    /// <summary>Sends a request.</summary>
-    /// <typeparam name="T">The reply that the caller expects; any other reply that is not a failure becomes null.</typeparam>
+    /// <summary>Sends a request. Failures are returned as replies.</summary>
     /// <param name="kind">The kind of the body.</param>
     /// <param name="body">The encoded request.</param>
     /// <param name="token">The token of the request's key.</param>
     /// <param name="timeout">How long the request may take; null for <see cref="ClientSettings.Timeout"/>.</param>
-    /// <param name="throws">True to throw failures, false to return them.</param>
     /// <param name="cancellationToken">Stops the wait, not the request.</param>
     /// <param name="span">Tagged with the responding node; null if tracing is off.</param>
     /// <param name="writer">See <see cref="PendingRequest.Writer"/>.</param>
     /// <param name="failsFast">See <see cref="PendingRequest.FailsFast"/>.</param>
     /// <param name="ageMilliseconds">See <see cref="PendingRequest.AgeWhenTaken"/>.</param>
-    public Task<T?> SendAsync<T>(
-        MessageKind kind, byte[] body, Token token, TimeSpan? timeout, bool throws, CancellationToken cancellationToken,
+    public Task<ClientReply> SendAsync(
+        MessageKind kind, byte[] body, Token token, TimeSpan? timeout, CancellationToken cancellationToken,
         Activity? span = null, (WriterPool Pool, WriteId Id)? writer = null, bool failsFast = false, int ageMilliseconds = 0)
-        where T : ClientReply
     {
         var deadline = _dispatcher.Now + (long)(timeout ?? _settings.Timeout).TotalMilliseconds;
-        var request = new PendingRequest<T>(kind, body, token, deadline, throws)
+        var request = new PendingRequest(kind, body, token, deadline)
         {
             Span = span,
             FailsFast = failsFast,
@@ -116,7 +113,7 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
     }
 
     /// <summary>Sends a valid transaction. Failures are returned as replies.</summary>
-    public Task<ClientReply?> SendAsync(Transact transaction, Token token, Activity? span, CancellationToken cancellationToken)
+    public Task<ClientReply> SendAsync(Transact transaction, Token token, Activity? span, CancellationToken cancellationToken)
     {
         var timeout = transaction.Timeout ?? _settings.Timeout;
         var isLarge = TransactionLimits.IsLarge(transaction);
@@ -124,7 +121,7 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
         var nodeTimeout = Math.Clamp(timeout.TotalMilliseconds, 1, RequestLimits.MaximumTimeout.TotalMilliseconds);
         var body = ProtocolCodec.Encode(isLarge ? transaction with { Timeout = TimeSpan.FromMilliseconds(nodeTimeout) } : transaction);
         var deadline = _dispatcher.Now + (long)timeout.TotalMilliseconds;
-        var request = new PendingRequest<ClientReply>(MessageKind.Transact, body, token, deadline, throws: false)
+        var request = new PendingRequest(MessageKind.Transact, body, token, deadline)
         {
             Span = span,
             IsLargeTransaction = isLarge,
@@ -145,11 +142,6 @@ internal sealed class ClientLoop : IClientPort, IAsyncDisposable
 
     /// <inheritdoc cref="ClusterLinks.ReachedOtherCluster"/>
     public void ReachedOtherCluster(HttpLink link) => Dispatch(() => _dispatcher.Links.ReachedOtherCluster(link));
-
-    /// <summary>A failed task: throws or returns the failure, as the caller asked.</summary>
-    public static Task<T?> Failed<T>(RequestFailure failure, bool throws)
-        where T : ClientReply =>
-        throws ? Task.FromException<T?>(new AkkaKvException(failure)) : Task.FromResult(failure as T);
 
     /// <summary>Starts closing the client. Pending requests fail with <see cref="NotReady"/>.</summary>
     public void Close()

@@ -91,9 +91,7 @@ internal sealed class ClusterLinks
     public string? OutageReason => _cluster.Conflict is { } conflict ? conflict
         : IsConnected ? DataCenters.OutageReason
         : _endpoints.Length == 0 ? LaneError
-        : string.Join("; ", _endpoints.Take(3).Select(link => link.FallbackLanes.Count > 0 && LaneError is { } error
-            ? $"{link.Error} ({error})"
-            : link.Error ?? $"{link.Address} has not responded"));
+        : string.Join("; ", _endpoints.Take(3).Select(link => link.Error ?? $"{link.Address} has not responded"));
 
     private string? LaneError => _lanes.Values.Select(lane => lane.Error).FirstOrDefault(error => error is not null);
 
@@ -197,23 +195,15 @@ internal sealed class ClusterLinks
 
     public void Probed(HttpLink link, EndpointInfo info, long now)
     {
-        if (info.ClusterId is not { } clusterId)
+        if (!Accepts(link, info.ClusterId, info.IsDevelopment, now))
         {
-            link.ProbeFailed($"the node at {link.Address} runs an older release, which requires access to its lane port");
-            link.FallbackLanes = _settings.AllowsDirectConnections ? info.Lanes : [];
-            if (!IsConnected) _allowsDirectConnections = _settings.AllowsDirectConnections;
-        }
-        else if (!Accepts(link, clusterId, info.IsDevelopment, now))
-        {
-            link.ProbeFailed(_cluster.Mismatch(link, clusterId));
+            link.ProbeFailed(_cluster.Mismatch(link, info.ClusterId));
         }
         else
         {
             link.ProbeSucceeded(now);
             link.HasMajorityWrites = info.HasMajorityWrites;
             link.DataCenter = info.DataCenter;
-            link.Poll.IsSupported = info.DataCenter is not null;
-            link.FallbackLanes = [];
             _allowsDirectConnections = info.AllowsDirectConnections;
             if (!_allowsDirectConnections) _owners = null;
             QueryRing(link, now);
@@ -227,7 +217,6 @@ internal sealed class ClusterLinks
     {
         if (link.Error != reason) ClientLog.EndpointUnreachable(_settings.Log, link.Address, reason);
         link.ProbeFailed(reason);
-        link.FallbackLanes = [];
         UpdateLanes(now);
         _cluster.Unreachable(link, now);
         ConfirmCluster(now);
@@ -250,15 +239,12 @@ internal sealed class ClusterLinks
         if (LaneOf(welcome.Session) is { IsOpen: false } lane)
         {
             var node = welcome.Self;
-            // Older releases have no users.
-            var credentials = node.Features.Contains(NodeFeature.AccessControl) ? _settings.Credentials : null;
+            var credentials = _settings.Credentials;
             lane.Error = RefusalOf(lane, welcome, hasPassword: credentials is not null, now);
             if (lane.Error is null)
             {
                 lane.Open(now, connection);
-                lane.AcceptsLargeTransactions = node.Features.Contains(NodeFeature.Version030);
                 lane.MayIdle = node.Features.Contains(NodeFeature.IdleClientLanes);
-                lane.Poll.IsSupported = node.Features.Contains(NodeFeature.Version040);
                 if (welcome.DataCenter.Length > 0) lane.DataCenter = welcome.DataCenter;
                 DataCenters.Update(All, _owners, now);
                 if (credentials is not null) _port.Send(lane, HelloOf(lane) with { Credentials = credentials.Pair });
@@ -376,6 +362,12 @@ internal sealed class ClusterLinks
     private string? RefusalOf(LaneLink lane, LaneWelcome welcome, bool hasPassword, long now)
     {
         var node = welcome.Self;
+        if (ClusterVersions.Of(node.Features) < ClusterVersions.Minimum)
+        {
+            _cluster.Unreachable(lane, now);
+            return NodeLink.UnsupportedRelease(lane.Address);
+        }
+
         if (node.RingEpoch == 0)
         {
             _cluster.Unreachable(lane, now);
@@ -420,7 +412,7 @@ internal sealed class ClusterLinks
     private void UpdateLanes(long now)
     {
         _ownerLinks = [.. _owners?.Links ?? []];
-        var wanted = _contacts.Concat(_endpoints.SelectMany(link => link.FallbackLanes)).Select(LaneTo).Concat(_ownerLinks).ToHashSet();
+        var wanted = _contacts.Select(LaneTo).Concat(_ownerLinks).ToHashSet();
         foreach (var lane in _lanes.Values.Where(lane => !wanted.Contains(lane)).ToList())
         {
             if (lane.IsOpen) Close(lane, now);
@@ -448,7 +440,7 @@ internal sealed class ClusterLinks
     /// <summary>A contact may lead the client to another cluster, so its hello names only a configured one.</summary>
     private LaneHello HelloOf(LaneLink lane) => new(ExpectedAt(lane) ?? Guid.Empty, default, "client", lane.Session, 0, 0)
     {
-        Features = [NodeFeature.MergedRecords, NodeFeature.IdleClientLanes],
+        Features = ClusterVersions.ClientHello,
     };
 
     private Guid? ExpectedAt(LaneLink lane) => _cluster.IsConfigured(lane) ? _settings.ClusterId : ClusterId;

@@ -32,9 +32,6 @@ internal sealed class HttpLink(string address) : NodeLink(address, new LinkWindo
 
     public override bool IsOpen => _isOpen;
 
-    /// <summary>Lane addresses to use instead, if the node at this endpoint is too old to accept batches.</summary>
-    public IReadOnlyList<string> FallbackLanes { get; set; } = [];
-
     /// <inheritdoc cref="EndpointInfo.HasMajorityWrites"/>
     public bool HasMajorityWrites { get; set; }
 
@@ -92,7 +89,7 @@ internal sealed class HttpLink(string address) : NodeLink(address, new LinkWindo
     public void Close() => _isOpen = false;
 
     /// <summary>True if the endpoint is down, and a request that arrived at the given time has had its chance of a new probe.</summary>
-    public bool IsStillDown(long since, long now) => FallbackLanes.Count == 0 && (IsDown || (_failures > 0 && IsProbeOverdue(now)))
+    public bool IsStillDown(long since, long now) => (IsDown || (_failures > 0 && IsProbeOverdue(now)))
         && (now - since > RecheckMilliseconds || IsProbeOverdue(now) || (!_isProbing && _probedAt >= since));
 
     private bool IsProbeOverdue(long now) => _isProbing && now - _probedAt > RecheckMilliseconds;

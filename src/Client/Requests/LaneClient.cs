@@ -34,9 +34,8 @@ internal sealed class LaneClient : IAkkaKvClient, IDisposable
         _loop.WatchAsync(request, Options, cancellationToken);
 
     /// <summary>Sends the read of a health check, which does not wait for an unreachable cluster to come back.</summary>
-    public Task<ClientReply> CheckAsync(Get get, CancellationToken cancellationToken) => _loop.SendAsync<ClientReply>(
-        MessageKind.Get, ProtocolCodec.Encode(get), Token.Of(get.Key.Span), get.Timeout, throws: false, cancellationToken,
-        failsFast: true)!;
+    public Task<ClientReply> CheckAsync(Get get, CancellationToken cancellationToken) => _loop.SendAsync(
+        MessageKind.Get, ProtocolCodec.Encode(get), Token.Of(get.Key.Span), get.Timeout, cancellationToken, failsFast: true);
 
     /// <summary>For containers that are not disposed asynchronously. The client's thread ends by itself.</summary>
     public void Dispose()

@@ -38,9 +38,6 @@ internal sealed class LaneLink(string address, LaneSettings settings) : NodeLink
     /// <summary>A new random number for each connection attempt; 0 before the first.</summary>
     public ulong Session { get; private set; }
 
-    /// <summary>False for a node before 0.3.0, which may drop a large transaction without a response.</summary>
-    public bool AcceptsLargeTransactions { get; set; }
-
     /// <summary>True if the node has granted <see cref="NodeFeature.IdleClientLanes"/>.</summary>
     public bool MayIdle { get; set; }
 

@@ -45,7 +45,7 @@ internal sealed class LeaseSignal(Func<WatchKeys, CancellationToken, IAsyncEnume
         }
         catch (Exception e) when (e is AkkaKvException or OperationCanceledException or ObjectDisposedException)
         {
-            // The waiter polls instead. An older release has no watches, and a user may lack the right to read the key.
+            // The waiter polls instead. For example, a user may lack the right to read the key.
         }
 
         if (_seesHolder) Signal(seesHolder: false);

@@ -51,6 +51,11 @@ internal abstract class NodeLink(string address, LinkWindow window)
 
     public static bool IsUrl(string address) => address.Contains("://", StringComparison.Ordinal);
 
+    /// <summary>The <see cref="Error"/> for a node below <see cref="ClusterVersions.Minimum"/>.</summary>
+    public static string UnsupportedRelease(string address) =>
+        $"{address} runs a release before {ClusterVersions.NameOf(ClusterVersions.Minimum)}, which this client does not support "
+        + "(upgrade the nodes, or use the client of their release)";
+
     public virtual void OnReceived(long now)
     {
         LastReceivedAt = now;

@@ -7,11 +7,12 @@ namespace AkkaKv.Protocol;
 /// Created on the caller's thread and then owned by the dispatcher. Only cancellation is thread-safe. The body is a copy, so the caller
 /// may reuse its memory immediately.
 /// </remarks>
-internal abstract class PendingRequest(MessageKind kind, byte[] body, Token token, long deadline) : IHedgeableRequest<LinkAttempt>
+internal sealed class PendingRequest(MessageKind kind, byte[] body, Token token, long deadline) : IHedgeableRequest<LinkAttempt>
 {
     private const int OutageReportLimit = 3;
     private const int ExtensionLimit = 2;
 
+    private readonly TaskCompletionSource<ClientReply> _source = new();
     private int _outageReports;
     private int _extensions;
 
@@ -20,6 +21,8 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
     private CancellationTokenRegistration _cancellation;
     private Action<PendingRequest>? _cancelled;
     private CancellationToken _cancellationToken;
+
+    public Task<ClientReply> Task => _source.Task;
 
     public MessageKind Kind { get; } = kind;
 
@@ -175,33 +178,10 @@ internal abstract class PendingRequest(MessageKind kind, byte[] body, Token toke
         reply = ReplyAnnotations.WithAttempts(reply, Attempts);
         if (Writer is var (pool, id)) pool.Complete(Token, id, reply);
         Writer = null;
-        if (IsCanceled) Cancel(_cancellationToken);
-        else SetResult(ReplyAnnotations.Add(reply, Kind, Body));
+        if (IsCanceled) _source.TrySetCanceled(_cancellationToken);
+        else _source.TrySetResult(ReplyAnnotations.Add(reply, Kind, Body));
     }
-
-    protected abstract void SetResult(ClientReply reply);
-
-    protected abstract void Cancel(CancellationToken cancelled);
 }
 
 /// <summary>A client's attempt, as it was sent on a link.</summary>
 internal sealed record LinkAttempt(ulong Number, byte[] Body, NodeLink Link, long SentAt) : HedgedAttempt(Number);
-
-/// <summary>A request whose caller waits for one kind of reply.</summary>
-/// <typeparam name="T">The kind of reply; any other reply that is not a failure becomes null.</typeparam>
-internal sealed class PendingRequest<T>(MessageKind kind, byte[] body, Token token, long deadline, bool throws)
-    : PendingRequest(kind, body, token, deadline)
-    where T : ClientReply
-{
-    private readonly TaskCompletionSource<T?> _source = new();
-
-    public Task<T?> Task => _source.Task;
-
-    protected override void SetResult(ClientReply reply)
-    {
-        if (throws && reply is RequestFailure failure) _source.TrySetException(new AkkaKvException(failure));
-        else _source.TrySetResult(reply as T);
-    }
-
-    protected override void Cancel(CancellationToken cancelled) => _source.TrySetCanceled(cancelled);
-}

@@ -46,9 +46,8 @@ internal sealed class WatchSender(ClientLoop loop, HttpTransport? http)
 
     private static ulong RandomBits() => (ulong)Random.Shared.NextInt64(long.MinValue, long.MaxValue);
 
-    private ClientReply Checked(ClientReply reply) => reply switch
+    private static ClientReply Checked(ClientReply reply) => reply switch
     {
-        _ when LegacyErrors.IsUnknownKind(reply, MessageKind.WatchKeys) => new WatchUnsupported($"the node at {_previous?.Address}"),
         WatchBatch or RequestFailure => reply,
         _ => new NotReady($"it responded to a watch with a {reply.GetType().Name}"),
     };

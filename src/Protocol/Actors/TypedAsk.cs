@@ -24,6 +24,6 @@ internal static class TypedAsk
         if (failure is not RequestTimeout timeout)
             return RequestBuilder.ExceptionOf(failure, failure.Key.IsEmpty ? null : new Get(failure.Key));
         var key = failure.Key.IsEmpty ? null : KeyText.Of(failure.Key);
-        return new AkkaKvTimeoutException(timeout, key, timeout.Retry as WriteRequest) { Transaction = timeout.Retry as Transact };
+        return new AkkaKvTimeoutException(timeout, key, timeout.Retry);
     }
 }

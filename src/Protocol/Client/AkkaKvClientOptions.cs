@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace AkkaKv.Protocol;
 
 /// <summary>Timeouts, limits, credentials and TLS settings for an <see cref="AkkaKvClient"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AkkaKvClientOptions
+internal sealed record AkkaKvClientOptions
 {
     /// <summary>The timeout, including retries, for requests that do not specify their own. The default is 5 seconds.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(5);
@@ -59,16 +56,13 @@ public sealed record AkkaKvClientOptions
     /// <summary>The clock.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
-    /// <summary>The serializer that the <see cref="AkkaKvClientExtensions"/> methods use for typed values.</summary>
-    public AkkaKvSerializer Serializer { get; init; } = AkkaKvSerializer.Default;
-
     /// <summary>Describes the timeouts, limits and user name, without the password.</summary>
     public override string ToString() => FormattableString.Invariant(
         $"{nameof(AkkaKvClientOptions)} {{ Timeout = {Timeout}, RequestsInFlight = {RequestsInFlight}, ") + FormattableString.Invariant(
         $"RequestsWaiting = {RequestsWaiting}, AnswerLimit = {AnswerLimit}, SilenceLimit = {SilenceLimit}, User = {User} }}");
 
     /// <summary>Converts these options to the form that <see cref="IAkkaKvClient"/> exposes.</summary>
-    internal AkkaKvOptions ToOptions(IReadOnlyList<string> contacts) => new AkkaKvOptions
+    public AkkaKvOptions ToOptions(IReadOnlyList<string> contacts) => new AkkaKvOptions
     {
         Endpoints = [.. contacts],
         ClusterId = ClusterId,
@@ -78,11 +72,10 @@ public sealed record AkkaKvClientOptions
         RequestsWaiting = RequestsWaiting,
         DataCenter = DataCenter,
         DisableDataCenterFailover = DisableDataCenterFailover,
-        Serializer = Serializer,
         TimeProvider = Time,
     }.Connected();
 
-    internal ClientSettings ToSettings() => new()
+    public ClientSettings ToSettings() => new()
     {
         Timeout = Timeout,
         RequestsInFlight = RequestsInFlight,

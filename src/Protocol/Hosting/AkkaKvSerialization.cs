@@ -6,8 +6,8 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Hosting;
 
 /// <summary>
-/// Lets an actor system send and receive AkkaKv messages over Akka.Remote. A system with an <see cref="AkkaKvActor"/>, an
-/// <see cref="AkkaKvClient"/> or a node can already do so.
+/// Lets an actor system send and receive AkkaKv messages over Akka.Remote. A system with an <see cref="AkkaKvActor"/> or a
+/// node can already do so.
 /// </summary>
 public sealed class AkkaKvSerialization : IExtension
 {

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
@@ -115,13 +114,6 @@ public sealed class AkkaKvPersistenceSetup : Setup
     /// <summary>Creates a setup that uses the given client.</summary>
     public AkkaKvPersistenceSetup(IAkkaKvClient client)
         : this(new ClientStore(client))
-    {
-    }
-
-    /// <summary>Creates a setup that uses the given client.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public AkkaKvPersistenceSetup(AkkaKvClient client)
-        : this((IAkkaKvClient)client)
     {
     }
 

@@ -258,7 +258,7 @@ public sealed class ClientActorTests : TestKit
         var timeout = await Assert.ThrowsAsync<AkkaKvTimeoutException>(() => _kv.Ask<Added>(new Add("n/1", 5), Eventually.Limit));
 
         _client.Intercept = null;
-        Assert.Equal(5, (await _kv.Ask<Added>(timeout.Repetition!, Eventually.Limit)).Number);
+        Assert.Equal(5, (await _kv.Ask<Added>(timeout.Retry!, Eventually.Limit)).Number);
     }
 
     [Fact]

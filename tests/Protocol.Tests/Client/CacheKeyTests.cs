@@ -12,7 +12,7 @@ public sealed class CacheKeyTests
     public async Task Long_keys_that_differ_only_at_the_end_should_be_separate_entries(char letter, int length)
     {
         await using var kv = new InMemoryAkkaKv();
-        var (cache, stem) = (new AkkaKvDistributedCache(kv, "web/"), new string(letter, length));
+        var (cache, stem) = (new ClusterCache(kv, "web/", time: null), new string(letter, length));
         await cache.SetStringAsync(stem + "a", "1");
         await cache.SetStringAsync(stem + "b", "2");
         await cache.RemoveAsync(stem + "b");

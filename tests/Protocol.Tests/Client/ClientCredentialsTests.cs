@@ -41,12 +41,11 @@ public sealed class ClientCredentialsTests
     }
 
     [Fact]
-    public void Older_node_should_be_used_without_a_login()
+    public void Node_of_an_unsupported_release_should_not_get_the_password()
     {
         var nodes = new FakeNodes(Ann, A) { Features = [] };
         nodes.Welcome(A);
         Assert.Empty(nodes.Logins);
-        Assert.Single(nodes.Dispatcher.Links.OpenLanes);
     }
 
     [Fact]

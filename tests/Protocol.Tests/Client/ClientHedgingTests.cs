@@ -121,7 +121,7 @@ public class ClientHedgingTests
         Assert.Empty(_nodes.TakeSent());
     }
 
-    private (Task<ClientReply?> Put, SentRequest First, SentRequest Hedge) HedgedPut()
+    private (Task<ClientReply> Put, SentRequest First, SentRequest Hedge) HedgedPut()
     {
         var put = _nodes.Put(0, 2);
         var first = _nodes.Next<Put>();

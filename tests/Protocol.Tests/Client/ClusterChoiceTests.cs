@@ -146,7 +146,7 @@ public sealed class ClusterChoiceTests
     {
         if (_clusters.TryGetValue(link.Address, out var cluster))
         {
-            var info = new EndpointInfo(cluster, []) { AllowsDirectConnections = false, IsDevelopment = _development.Contains(cluster) };
+            var info = new EndpointInfo(cluster) { AllowsDirectConnections = false, IsDevelopment = _development.Contains(cluster) };
             _nodes.RespondToProbe(info);
         }
         else

@@ -68,14 +68,27 @@ public sealed class ClusterLinksTests
     }
 
     [Fact]
-    public void Older_node_should_be_reached_over_its_lane()
+    public void Node_of_an_unsupported_release_should_get_no_requests_and_be_named_in_the_error()
     {
-        _nodes.RespondToProbe(new EndpointInfo(ClusterId: null, [A, B]));
-        _nodes.Advance(Moment);
-        _nodes.Welcome(B);
-        _nodes.Next<ClientRingQuery>();
-        Assert.Equal(B, Put().Node);
-        Assert.Empty(_nodes.Batches);
+        var nodes = new FakeNodes(A) { Features = [(NodeFeature)(ClusterVersions.Minimum - 1)] };
+        var put = nodes.Put(0, 2);
+
+        nodes.Welcome(A);
+        nodes.Advance(nodes.Options.Timeout + Moment);
+
+        var message = Assert.IsType<NotReady>(FakeNodes.ReplyOf(put)).Message;
+        Assert.Contains($"{A} runs a release before {ClusterVersions.NameOf(ClusterVersions.Minimum)}", message, StringComparison.Ordinal);
+        Assert.Contains("upgrade the nodes", message, StringComparison.Ordinal);
+        Assert.Empty(nodes.TakeSent());
+    }
+
+    [Fact]
+    public void Node_of_the_previous_release_should_get_requests()
+    {
+        _nodes.Features = [(NodeFeature)ClusterVersions.Minimum];
+        Connect();
+        _nodes.Welcome(A);
+        Assert.Equal(A, Put().Node);
     }
 
     [Theory]
@@ -165,8 +178,8 @@ public sealed class ClusterLinksTests
     public void Health_check_should_not_wait_for_a_restart()
     {
         _nodes.RefusesProbes = true;
-        var check = new PendingRequest<ClientReply>(
-            MessageKind.Get, [], default, _nodes.Dispatcher.Now + 2000, throws: false)
+        var check = new PendingRequest(
+            MessageKind.Get, [], default, _nodes.Dispatcher.Now + 2000)
         {
             FailsFast = true,
         };

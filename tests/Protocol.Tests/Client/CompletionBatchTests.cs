@@ -50,5 +50,5 @@ public class CompletionBatchTests
         await continuation;
     }
 
-    private static PendingRequest<ClientReply> NewRequest() => new(MessageKind.Get, [], default, 0, throws: false);
+    private static PendingRequest NewRequest() => new(MessageKind.Get, [], default, 0);
 }

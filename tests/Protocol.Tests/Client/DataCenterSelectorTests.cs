@@ -49,7 +49,7 @@ public sealed class DataCenterSelectorTests
     [Fact]
     public void Single_data_center_should_ignore_the_option_and_get_no_queries()
     {
-        var nodes = new FakeNodes(new AkkaKvClientOptions { DataCenter = "north" }, East) { Features = [NodeFeature.Version040] };
+        var nodes = new FakeNodes(new AkkaKvClientOptions { DataCenter = "north" }, East);
         nodes.Welcome(East);
         nodes.Respond(nodes.Next<ClientRingQuery>(), FakeNodes.RingOf(1, East));
         nodes.Advance(TimeSpan.FromSeconds(1.5));
@@ -94,27 +94,10 @@ public sealed class DataCenterSelectorTests
     }
 
     [Fact]
-    public void Earlier_release_should_get_no_queries_and_a_minute_to_catch_up()
-    {
-        var nodes = ConnectToWest(new AkkaKvClientOptions());
-        nodes.Lose(West);
-        nodes.AdvanceWith(2_100, East);
-        nodes.Welcome(West);
-        nodes.AdvanceWith(59_000, East, West);
-        Assert.Equal("east", SelectionOf(nodes)!.Current);
-
-        nodes.AdvanceWith(2_000, East, West);
-
-        Assert.Equal("west", SelectionOf(nodes)!.Current);
-        Assert.Empty(nodes.TakeSent());
-    }
-
-    [Fact]
     public void Pause_should_end_and_not_be_repeated_soon_if_the_home_does_not_catch_up()
     {
         var failback = new Failback(new AkkaKvClientOptions().ToSettings(), hasWritesInFlight: () => false, arrivedAt: 0);
         var home = new HttpLink("http://west").Poll;
-        home.IsSupported = true;
         List<long> pausedAt = [];
         for (var now = 0L; now <= 33_000; now += 1_000)
         {
@@ -132,14 +115,17 @@ public sealed class DataCenterSelectorTests
         var nodes = ConnectToWest(new AkkaKvClientOptions());
         nodes.Lose(West);
         nodes.AdvanceWith(2_100, East);
+        nodes.TakeSent();
         var watch = new PendingWatch([], default, previous: null);
         nodes.Dispatcher.Watches.Start(watch, nodes.Dispatcher.Now);
         nodes.Welcome(West);
         Assert.Equal(East, nodes.Next<WatchKeys>().Node);
 
-        nodes.AdvanceWith(61_000, East, West);
+        var sent = Assert.Single(AdvanceWhileCaughtUp(nodes, milliseconds: 12_000));
 
-        Assert.Equal(East, nodes.Next<CancelWatch>().Node);
+        Assert.Equal("west", SelectionOf(nodes)!.Current);
+        Assert.IsType<CancelWatch>(sent.Message);
+        Assert.Equal(East, sent.Node);
         Assert.True(watch.Replies.TryRead(out var reply) && reply is RequestFailure { IsTransient: true });
     }
 
@@ -153,8 +139,26 @@ public sealed class DataCenterSelectorTests
         return nodes;
     }
 
+    /// <summary>Responds to the client's polls for both data centers, and returns the other messages that it has sent.</summary>
+    private static List<SentRequest> AdvanceWhileCaughtUp(FakeNodes nodes, int milliseconds)
+    {
+        List<SentRequest> others = [];
+        for (var elapsed = 0; elapsed < milliseconds; elapsed += 20)
+        {
+            nodes.AdvanceWith(20, East, West);
+            foreach (var sent in nodes.TakeSent())
+            {
+                if (sent.Message is DataCenterQuery query)
+                    nodes.Respond(sent, new DataCenterStatus(sent.Node.Split(':')[0], IsServing: true, query.SentAt));
+                else others.Add(sent);
+            }
+        }
+
+        return others;
+    }
+
     private static EndpointInfo EndpointIn(string dataCenter, FakeNodes nodes) =>
-        new(nodes.ClusterId, []) { DataCenter = dataCenter, AllowsDirectConnections = false };
+        new(nodes.ClusterId) { DataCenter = dataCenter, AllowsDirectConnections = false };
 
     private static AkkaKvDataCenter? SelectionOf(FakeNodes nodes) => nodes.Dispatcher.Links.DataCenters.Selection;
 }

@@ -11,7 +11,7 @@ public sealed class EarlyHedgesTests
 
     public EarlyHedgesTests()
     {
-        var info = new EndpointInfo(_nodes.ClusterId, []) { AllowsDirectConnections = false, HasMajorityWrites = true };
+        var info = new EndpointInfo(_nodes.ClusterId) { AllowsDirectConnections = false, HasMajorityWrites = true };
         while (_nodes.Probes.Count > 0) _nodes.RespondToProbe(info);
         for (var write = 0; write < EarlierWrites; write++)
         {

@@ -45,7 +45,7 @@ internal sealed class FakeNodes : IClientPort
     public Dictionary<string, string> Logins { get; } = [];
 
     /// <summary>The features that nodes report from now on.</summary>
-    public ImmutableArray<NodeFeature> Features { get; set; } = [NodeFeature.AccessControl];
+    public ImmutableArray<NodeFeature> Features { get; set; } = ClusterVersions.ClientWelcome;
 
     /// <summary>The cluster that nodes and endpoints report from now on.</summary>
     public Guid ClusterId { get; set; } = Guid.NewGuid();
@@ -100,30 +100,30 @@ internal sealed class FakeNodes : IClientPort
     }
 
     /// <summary>A put for a key in the given partition.</summary>
-    public Task<ClientReply?> Put(int firstOwner, int partitions, TimeSpan? timeout = null)
+    public Task<ClientReply> Put(int firstOwner, int partitions, TimeSpan? timeout = null)
     {
         var key = KeyOf(firstOwner, partitions);
         return Begin(new Put(key, "v"u8.ToArray()) { WriteId = new WriteId(Guid.NewGuid(), ++_writes) }, timeout);
     }
 
-    public Task<ClientReply?> Get(int firstOwner, int partitions) => Begin(new Get(KeyOf(firstOwner, partitions)), null);
+    public Task<ClientReply> Get(int firstOwner, int partitions) => Begin(new Get(KeyOf(firstOwner, partitions)), null);
 
-    public Task<ClientReply?> Begin(ClientRequest request, TimeSpan? timeout, CancellationToken cancellationToken = default)
+    public Task<ClientReply> Begin(ClientRequest request, TimeSpan? timeout, CancellationToken cancellationToken = default)
     {
-        var inFlight = new PendingRequest<ClientReply>(
+        var inFlight = new PendingRequest(
             ProtocolCodec.KindOf(request), ProtocolCodec.Encode(request), Token.Of(request.Key.Span),
-            Dispatcher.Now + (long)(timeout ?? Options.Timeout).TotalMilliseconds, throws: false);
+            Dispatcher.Now + (long)(timeout ?? Options.Timeout).TotalMilliseconds);
         inFlight.CancelWith(Dispatcher.Cancel, cancellationToken);
         Dispatcher.Accept(inFlight, Dispatcher.Now);
         Dispatcher.Pump();
         return inFlight.Task;
     }
 
-    public Task<ClientReply?> SendLargeTransaction()
+    public Task<ClientReply> SendLargeTransaction()
     {
         var transaction = new Transact([], [new Add("n", 1)]) { WriteId = new WriteIdSource().NextStamp() };
         var deadline = Dispatcher.Now + (long)Options.Timeout.TotalMilliseconds;
-        var request = new PendingRequest<ClientReply>(MessageKind.Transact, ProtocolCodec.Encode(transaction), default, deadline, throws: false)
+        var request = new PendingRequest(MessageKind.Transact, ProtocolCodec.Encode(transaction), default, deadline)
         {
             IsLargeTransaction = true,
         };
@@ -157,7 +157,7 @@ internal sealed class FakeNodes : IClientPort
 
     public void RespondToProbe(EndpointInfo? info = null) =>
         Do(() => Dispatcher.Links.Probed(
-            Probes.Dequeue(), info ?? new EndpointInfo(ClusterId, []) { IsDevelopment = IsDevelopment }, Dispatcher.Now));
+            Probes.Dequeue(), info ?? new EndpointInfo(ClusterId) { IsDevelopment = IsDevelopment }, Dispatcher.Now));
 
     /// <summary>Responds to all requests of the oldest batch.</summary>
     public void RespondToBatch(ClientReply reply)
@@ -214,10 +214,10 @@ internal sealed class FakeNodes : IClientPort
     }
 
     /// <summary>A request's response. Fails if there is none.</summary>
-    public static ClientReply ReplyOf(Task<ClientReply?> request)
+    public static ClientReply ReplyOf(Task<ClientReply> request)
     {
         Assert.True(request.IsCompleted, "the request is not answered");
-        return request.GetAwaiter().GetResult()!;
+        return request.GetAwaiter().GetResult();
     }
 
     /// <summary>The write ID that the node received.</summary>

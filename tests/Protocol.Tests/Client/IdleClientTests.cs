@@ -102,7 +102,7 @@ public sealed class IdleClientTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Nodes_of_an_earlier_release_should_keep_getting_heartbeats()
+    public void Nodes_that_grant_no_idle_lanes_should_keep_getting_heartbeats()
     {
         var nodes = FakeNodes.Linked(new AkkaKvClientOptions(), "a:1", "b:1");
         nodes.AckRequests.Clear();
@@ -134,7 +134,7 @@ public sealed class IdleClientTests(ITestOutputHelper output)
         };
         _nodes = new FakeNodes(new AkkaKvClientOptions { DataCenter = "dc0" }, "http://proxy")
         {
-            Features = [NodeFeature.Version040, NodeFeature.IdleClientLanes],
+            Features = [.. ClusterVersions.ClientWelcome, NodeFeature.IdleClientLanes],
         };
         _nodes.RespondToProbe();
         _nodes.Next<ClientRingQuery>();

@@ -100,7 +100,7 @@ public sealed class KeyWindowsTests
         Assert.Equal(isKept ? KeyWindows.Size : KeyWindows.Size + 1, _nodes.TakeSent().Count);
     }
 
-    private List<Task<ClientReply?>> PutMany() => [.. Enumerable.Range(0, Callers).Select(_ => _nodes.Put(0, 2))];
+    private List<Task<ClientReply>> PutMany() => [.. Enumerable.Range(0, Callers).Select(_ => _nodes.Put(0, 2))];
 
     /// <summary>Returns the numbers of the requests in the order in which they were sent.</summary>
     private List<ulong> ServeAll()

@@ -9,7 +9,7 @@ public sealed class LargeTransactionTests
     [Fact]
     public void Transaction_should_outlast_its_timeout_and_be_resent_only_when_its_node_is_lost()
     {
-        var nodes = Connect(NodeFeature.Version030);
+        var nodes = Connect();
         var reply = nodes.SendLargeTransaction();
         var first = nodes.Next<Transact>();
 
@@ -27,7 +27,7 @@ public sealed class LargeTransactionTests
     [Fact]
     public void Transaction_should_time_out_when_no_node_is_left()
     {
-        var nodes = Connect(NodeFeature.Version030);
+        var nodes = Connect();
         var reply = nodes.SendLargeTransaction();
         nodes.Advance(3 * nodes.Options.Timeout);
 
@@ -36,17 +36,6 @@ public sealed class LargeTransactionTests
         nodes.Advance(2 * nodes.Options.Timeout);
 
         Assert.IsType<RequestTimeout>(FakeNodes.ReplyOf(reply));
-    }
-
-    [Fact]
-    public void Transaction_should_not_be_sent_to_an_earlier_release()
-    {
-        var nodes = Connect(NodeFeature.AccessControl);
-
-        var failure = Assert.IsType<BadRequest>(FakeNodes.ReplyOf(nodes.SendLargeTransaction()));
-
-        Assert.Contains("Upgrade every node", failure.Message, StringComparison.Ordinal);
-        Assert.Empty(nodes.TakeSent());
     }
 
     [Fact]
@@ -79,9 +68,9 @@ public sealed class LargeTransactionTests
         Assert.Equal(SHA256.HashData(ProtocolCodec.Encode(request)), TransactionCodec.HashOf(decoded));
     }
 
-    private static FakeNodes Connect(NodeFeature feature)
+    private static FakeNodes Connect()
     {
-        var nodes = new FakeNodes("a:1", "b:1") { Features = [feature] };
+        var nodes = new FakeNodes("a:1", "b:1");
         nodes.Welcome("a:1", "b:1");
         nodes.Respond(nodes.Next<ClientRingQuery>(), FakeNodes.RingOf(1, "a:1", "b:1"));
         return nodes;

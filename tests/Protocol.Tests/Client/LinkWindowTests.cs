@@ -30,7 +30,7 @@ public sealed class LinkWindowTests
     [Fact]
     public void Lasting_overload_should_reject_requests_before_they_time_out()
     {
-        List<Task<ClientReply?>> puts = [];
+        List<Task<ClientReply>> puts = [];
         for (var round = 0; round < 50; round++)
         {
             puts.AddRange(Enumerable.Range(0, 3 * NodeLimit).Select(_ => _nodes.Put(0, 2)));

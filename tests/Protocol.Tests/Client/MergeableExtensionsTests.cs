@@ -38,7 +38,7 @@ public sealed class MergeableExtensionsTests
         var timeout = await Assert.ThrowsAsync<AkkaKvTimeoutException>(() => kv.IncrementAsync(key, 5));
         await kv.IncrementAsync(key);
 
-        Assert.IsType<Updated>(await kv.SendAsync(timeout.Repetition!));
+        Assert.IsType<Updated>(await kv.SendAsync(timeout.Retry!));
 
         Assert.Equal(6, await kv.GetCounterAsync(key));
     }

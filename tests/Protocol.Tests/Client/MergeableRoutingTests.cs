@@ -82,27 +82,11 @@ public sealed class MergeableRoutingTests
         Assert.Equal((5L, FakeNodes.IdOf(sent).AsRetry()), (retry.Add, retry.WriteId!.Value));
     }
 
-    [Fact]
-    public void Node_of_an_earlier_release_should_fail_only_the_update_and_name_the_upgrade()
-    {
-        var update = Send();
-        var sent = _nodes.Next<UpdateCounter>();
-        var get = _nodes.Begin(new Get("views"), null);
-        var read = _nodes.Next<Get>();
-
-        _nodes.Respond(sent, new BadRequest($"Unknown message kind {(int)MessageKind.MergeableUpdate}."));
-        _nodes.Respond(read, new NotFound(default));
-
-        Assert.Contains("Upgrade every node", Assert.IsType<BadRequest>(FakeNodes.ReplyOf(update)).Message, StringComparison.Ordinal);
-        Assert.Equal(sent.Node, read.Node);
-        Assert.IsType<NotFound>(FakeNodes.ReplyOf(get));
-    }
-
-    private Task<ClientReply?> Send()
+    private Task<ClientReply> Send()
     {
         var id = _pool.Take(Key);
         var body = ProtocolCodec.Encode(new UpdateCounter("views", 5) { WriteId = id });
-        var request = new PendingRequest<ClientReply>(MessageKind.MergeableUpdate, body, Key, _nodes.Dispatcher.Now + 10_000, throws: false)
+        var request = new PendingRequest(MessageKind.MergeableUpdate, body, Key, _nodes.Dispatcher.Now + 10_000)
         {
             Writer = (_pool, id),
         };

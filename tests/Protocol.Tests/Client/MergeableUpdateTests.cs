@@ -92,8 +92,8 @@ public sealed class MergeableUpdateTests
 
         var error = await Assert.ThrowsAsync<AkkaKvTimeoutException>(() => IncrementAsync(kv));
 
-        Assert.True(error.Repetition is { WriteId.IsRetry: true, Timeout: null });
-        Assert.IsType<Written>(await kv.Store.SendAsync(error.Repetition));
+        Assert.True(error.Retry is WriteRequest { WriteId.IsRetry: true, Timeout: null });
+        Assert.IsType<Written>(await kv.Store.SendAsync(error.Retry!));
     }
 
     [Fact]

@@ -90,7 +90,7 @@ public sealed class ReadHedgingTests
         _ = _nodes.Get(0, 2);
         _nodes.AdvanceWith(40);
 
-        Assert.Equal(A, _nodes.Next<Get>().Node);
+        Assert.Equal(A, Assert.Single(_nodes.TakeSent(), sent => sent.Message is Get).Node);
     }
 
     [Fact]
@@ -107,7 +107,7 @@ public sealed class ReadHedgingTests
     public void Client_with_one_endpoint_should_hedge_through_it()
     {
         var nodes = new FakeNodes("http://balancer");
-        nodes.RespondToProbe(new EndpointInfo(nodes.ClusterId, []) { AllowsDirectConnections = false });
+        nodes.RespondToProbe(new EndpointInfo(nodes.ClusterId) { AllowsDirectConnections = false });
         for (var count = 0; count < EarlierReads; count++)
         {
             _ = nodes.Get(0, 2);
@@ -122,7 +122,7 @@ public sealed class ReadHedgingTests
         Assert.IsType<NotFound>(FakeNodes.ReplyOf(read));
     }
 
-    private (Task<ClientReply?> Read, SentRequest First, SentRequest Hedge) StartHedgedRead()
+    private (Task<ClientReply> Read, SentRequest First, SentRequest Hedge) StartHedgedRead()
     {
         var read = _nodes.Get(0, 2);
         var first = _nodes.Next<Get>();

@@ -76,10 +76,10 @@ public sealed class StalledNodeTests
     [InlineData("one replica")]
     [InlineData("condition")]
     [InlineData("owner starting")]
-    [InlineData("older node")]
+    [InlineData("unknown quorum")]
     public void Other_writes_should_wait_until_the_node_is_silent(string reason)
     {
-        if (reason == "older node") _nodes.Dispatcher.Links.RingReceived(RingWith(writeQuorum: 0), _nodes.Dispatcher.Now);
+        if (reason == "unknown quorum") _nodes.Dispatcher.Links.RingReceived(RingWith(writeQuorum: 0), _nodes.Dispatcher.Now);
         if (reason == "owner starting") _nodes.AcknowledgeFrames(C, prefersOthers: true);
         _ = Send(new Put("k", "v")
         {
@@ -97,5 +97,5 @@ public sealed class StalledNodeTests
     private static ClientRing RingWith(int writeQuorum) =>
         FakeNodes.RingOf(1, A, B, C) with { Partitions = [new ClientPartition([0, 1, 2])], WriteQuorum = writeQuorum };
 
-    private Task<ClientReply?> Send(Put put) => _nodes.Begin(put with { WriteId = _ids.Next() }, timeout: null);
+    private Task<ClientReply> Send(Put put) => _nodes.Begin(put with { WriteId = _ids.Next() }, timeout: null);
 }

@@ -32,7 +32,7 @@ public sealed class SynchronousCallTests
         await using var store = new InMemoryAkkaKv(new AkkaKvOptions { Timeout = TimeSpan.FromMilliseconds(1) });
         await using var silent = new InterceptingClient(store) { Intercept = _ => new TaskCompletionSource<ClientReply>().Task };
 
-        Assert.Throws<AkkaKvTimeoutException>(() => new AkkaKvDistributedCache(silent).Get("session"));
+        Assert.Throws<AkkaKvTimeoutException>(() => new ClusterCache(silent, "", time: null).Get("session"));
     }
 
     private static async Task<bool> StaysOnThreadAsync()

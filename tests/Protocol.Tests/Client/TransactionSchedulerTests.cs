@@ -106,7 +106,7 @@ public sealed class TransactionSchedulerTests
         kv.Gate.SetResult();
         await first;
 
-        foreach (var call in batched) await kv.TransactAsync((await Assert.ThrowsAsync<AkkaKvTimeoutException>(() => call)).Transaction!);
+        foreach (var call in batched) await kv.RetryAsync(await Assert.ThrowsAsync<AkkaKvTimeoutException>(() => call));
 
         Assert.Equal(4, await kv.GetValueAsync<int>("n"));
     }

@@ -28,12 +28,11 @@ public sealed class UnicodeTextTests
     [Fact]
     public async Task Client_and_cache_should_reject_an_unpaired_surrogate()
     {
-        await using var client = AkkaKvClient.Connect($"127.0.0.1:{LoopbackPorts.Reserve()}");
-        var cache = new AkkaKvDistributedCache(client, "web/");
+        await using var client = AkkaKvCluster.Connect($"127.0.0.1:{LoopbackPorts.Reserve()}");
+        var cache = new ClusterCache(client, "web/", time: null);
         await Assert.ThrowsAsync<ArgumentException>(() => client.PutAsync("u\uD800", "value"));
         await Assert.ThrowsAsync<ArgumentException>(() => client.PutAsync("key", "u\uD800"));
-        await Assert.ThrowsAsync<ArgumentException>(() => client.GetAsync("u\uD800"));
-        await Assert.ThrowsAsync<ArgumentException>(() => client.MultiPutAsync([KeyValuePair.Create("key", "u\uD800")]));
+        await Assert.ThrowsAsync<ArgumentException>(() => client.GetValueAsync<string>("u\uD800"));
         await Assert.ThrowsAsync<ArgumentException>(() => cache.SetAsync("u\uD800", [1], new()));
         await Assert.ThrowsAsync<ArgumentException>(() => cache.GetAsync("u\uD801"));
     }

@@ -77,7 +77,7 @@ public sealed class WriteRetryTests
     public async Task Timeout_should_name_its_key_and_carry_the_write_with_its_id()
     {
         var add = new Add("key", 1) { WriteId = _pool.Take(Key) };
-        var request = new PendingRequest<ClientReply>(MessageKind.Add, ProtocolCodec.Encode(add), Key, deadline: 0, throws: false);
+        var request = new PendingRequest(MessageKind.Add, ProtocolCodec.Encode(add), Key, deadline: 0);
 
         request.Complete(new RequestTimeout(1, 2));
 
@@ -86,11 +86,11 @@ public sealed class WriteRetryTests
         Assert.Equal(Structure.Of(add with { WriteId = add.WriteId?.AsRetry() }), Structure.Of(timeout.Retry));
     }
 
-    private Task<ClientReply?> Send(WriteRequest write)
+    private Task<ClientReply> Send(WriteRequest write)
     {
         var id = _pool.Take(Key);
         var body = ProtocolCodec.Encode(write with { WriteId = id });
-        var request = new PendingRequest<ClientReply>(ProtocolCodec.KindOf(write), body, Key, _nodes.Dispatcher.Now + 10_000, throws: false)
+        var request = new PendingRequest(ProtocolCodec.KindOf(write), body, Key, _nodes.Dispatcher.Now + 10_000)
         {
             Writer = (_pool, id),
         };

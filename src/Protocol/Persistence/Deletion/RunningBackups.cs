@@ -29,15 +29,7 @@ internal sealed class RunningBackups(PersistenceRequests requests)
     /// <exception cref="AkkaKvException">The cluster failed.</exception>
     public async Task<IReadOnlyCollection<long>> ReadAsync(PersistenceOperation operation)
     {
-        try
-        {
-            var reply = await requests.GetAsync(Key.ToArray(), operation).ConfigureAwait(false);
-            return Of(reply).Select(backup => backup.Id).ToHashSet();
-        }
-        catch (AkkaKvException e) when (e.Failure is Forbidden or BadRequest)
-        {
-            // Only a node of an earlier release denies this read, and a cluster with such a node lists no backups.
-            return [];
-        }
+        var reply = await requests.GetAsync(Key.ToArray(), operation).ConfigureAwait(false);
+        return Of(reply).Select(backup => backup.Id).ToHashSet();
     }
 }

@@ -34,8 +34,7 @@ internal sealed class IdReader(PersistenceRequests requests, PersistenceSettings
             do
             {
                 var page = await requests.ScanAsync(prefix, cursor, requests.Begin(cancellationToken)).ConfigureAwait(false);
-                // Older releases ignore the prefix and send all keys.
-                foreach (var row in page.Rows.Where(row => row.Key.Span.StartsWith(prefix))) TryAdd(row.Key);
+                foreach (var row in page.Rows) TryAdd(row.Key);
                 cursor = page.Cursor;
             }
             while (!cursor.IsEmpty);

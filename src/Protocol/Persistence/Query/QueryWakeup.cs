@@ -4,8 +4,8 @@ namespace AkkaKv.Protocol;
 
 /// <summary>Ends a live query's wait for its next poll as soon as a watched key changes.</summary>
 /// <remarks>
-/// The query still polls, so it is correct without the watch, which fails while any node runs a release without watches. The watch starts
-/// at the first wait, and its start is a wakeup too, because a write may have come between the query's last read and the watch.
+/// The query still polls, so it is correct without the watch, which may fail. The watch starts at the first wait, and its start is a
+/// wakeup too, because a write may have come between the query's last read and the watch.
 /// </remarks>
 /// <param name="requests">Reaches the cluster.</param>
 /// <param name="watch">The keys that the query reads.</param>

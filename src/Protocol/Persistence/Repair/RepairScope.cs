@@ -64,7 +64,6 @@ internal sealed record RepairScope(RepairMode Mode)
     {
         var isLoaded = Loaded?.Has(key, found, isSnapshot) ?? found.Version.Contains("[restored.", StringComparison.Ordinal);
         if (!isLoaded) return KeyOrigin.Live;
-        // Nodes of earlier releases report no time.
         var writtenAt = found.Versions.Max(version => version.WrittenAt.UnixMilliseconds);
         var isEarlier = Backup is not null && writtenAt > 0 && writtenAt < (Backup.StartedAt - ClockTolerance).ToUnixTimeMilliseconds();
         return isEarlier ? KeyOrigin.BeforeBackup : KeyOrigin.Copied;
