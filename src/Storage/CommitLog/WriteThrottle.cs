@@ -19,7 +19,7 @@ internal sealed class WriteThrottle(
     private readonly object _gate = health.Gate;
 
     /// <summary>Owned by the log thread.</summary>
-    private readonly TokenBucket _slowedRate = new(options.SlowedWriteBytesPerSecond, time);
+    private readonly WriteRateLimiter _slowedRate = new(options.SlowedWriteBytesPerSecond, time);
 
     /// <summary>This field and the following ones are written by the log thread under the gate.</summary>
     private long _slowdowns;

@@ -42,7 +42,7 @@ internal sealed class CompactionScheduler(
         options.Sharding is { } sharding ? new ShardedPicker(options, sharding) : new LeveledPicker(options);
 
     /// <summary>Owned by the compaction thread.</summary>
-    private readonly TokenBucket _rate = new(options.CompactionBytesPerSecond, time);
+    private readonly WriteRateLimiter _rate = new(options.CompactionBytesPerSecond, time);
 
     /// <summary>Owned by the compaction thread.</summary>
     private PlanRest _rest;

@@ -66,7 +66,7 @@ public sealed class LocalFileSystem : IFileSystem
     {
         if (!File.Exists(source))
             throw new FileNotFoundException($"File {source} does not exist.", source);
-        HardLink.Create(source, target);
+        TranslateAccessDenied(() => File.CreateHardLink(target, pathToTarget: source));
     }
 
     /// <inheritdoc/>

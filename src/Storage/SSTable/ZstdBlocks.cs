@@ -1,4 +1,5 @@
-using ZstdSharp;
+using System.Buffers;
+using System.IO.Compression;
 
 namespace AkkaKv.Storage;
 
@@ -15,43 +16,50 @@ internal static class ZstdBlocks
     /// <summary>Higher ("ultra") levels use more memory for windows larger than any block.</summary>
     public const int LimitLevel = 19;
 
-    private static readonly Compressor?[] IdleCompressors = new Compressor?[Environment.ProcessorCount];
-    private static readonly Decompressor?[] IdleDecompressors = new Decompressor?[Environment.ProcessorCount];
+    /// <summary>Indexed by level, because an encoder cannot change its level.</summary>
+    private static readonly ZstandardEncoder?[][] IdleEncoders =
+        [.. Enumerable.Range(0, LimitLevel + 1).Select(_ => new ZstandardEncoder?[Environment.ProcessorCount])];
+
+    private static readonly ZstandardDecoder?[] IdleDecoders = new ZstandardDecoder?[Environment.ProcessorCount];
 
     /// <summary>Returns the bytes written, or 0 if the target is too small.</summary>
     public static int Encode(ReadOnlySpan<byte> content, Span<byte> target, int level)
     {
-        var compressor = Rent(IdleCompressors) ?? new Compressor(level);
+        var encoder = Rent(IdleEncoders[level]) ?? new ZstandardEncoder(level);
         var isReusable = false;
         try
         {
-            if (compressor.Level != level)
-                compressor.Level = level;
-            var fits = compressor.TryWrap(content, target, out var length);
+            // A frame that is written in one call records its content size.
+            var status = encoder.Compress(content, target, out _, out var length, isFinalBlock: true);
+            encoder.Reset();
             isReusable = true;
-            return fits ? length : 0;
+            return status == OperationStatus.Done ? length : 0;
         }
         finally
         {
-            Return(IdleCompressors, compressor, isReusable);
+            Return(IdleEncoders[level], encoder, isReusable);
         }
     }
 
-    /// <summary>Returns the bytes written. Single-pass decoding allocates nothing, even if the frame declares a large window.</summary>
-    /// <exception cref="ZstdException">The frame is invalid, or its content does not fit.</exception>
+    /// <summary>Returns the bytes written. A frame that records its content size is decoded in one pass, which allocates nothing.</summary>
+    /// <exception cref="InvalidDataException">The frame is invalid, or its content does not fit.</exception>
+    /// <exception cref="IOException">The frame needs a window that is too large.</exception>
     public static int Decode(ReadOnlySpan<byte> frame, Span<byte> content)
     {
-        var decompressor = Rent(IdleDecompressors) ?? new Decompressor();
+        var decoder = Rent(IdleDecoders) ?? new ZstandardDecoder();
         var isReusable = false;
         try
         {
-            var length = decompressor.Unwrap(frame, content);
+            var status = decoder.Decompress(frame, content, out var consumed, out var length);
+            if (status != OperationStatus.Done || consumed != frame.Length)
+                throw new InvalidDataException("the block cannot be decompressed");
+            decoder.Reset();
             isReusable = true;
             return length;
         }
         finally
         {
-            Return(IdleDecompressors, decompressor, isReusable);
+            Return(IdleDecoders, decoder, isReusable);
         }
     }
 

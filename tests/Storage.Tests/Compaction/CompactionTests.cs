@@ -293,14 +293,14 @@ public sealed class CompactionTests
     public void Rate_limit_should_use_the_injected_clock()
     {
         var clock = new StoppedClock();
-        var rate = new TokenBucket(1_000, clock);
+        var rate = new WriteRateLimiter(1_000, clock);
         Assert.Equal(TimeSpan.Zero, rate.Take(100));
         Assert.Equal(TimeSpan.FromSeconds(1), rate.Take(1_000));
         clock.Now += TimeSpan.FromSeconds(1).Ticks;
         Assert.Equal(TimeSpan.FromSeconds(0.5), rate.Take(500));
         clock.Now += TimeSpan.FromHours(1).Ticks;
         Assert.Equal(TimeSpan.FromSeconds(0.9), rate.Take(1_000));
-        Assert.Equal(TimeSpan.Zero, new TokenBucket(0, clock).Take(long.MaxValue));
+        Assert.Equal(TimeSpan.Zero, new WriteRateLimiter(0, clock).Take(long.MaxValue));
     }
 
     /// <summary>A clock that advances only when it is set.</summary>

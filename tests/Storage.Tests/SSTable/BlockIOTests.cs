@@ -48,6 +48,20 @@ public sealed class BlockIOTests
     }
 
     [Fact]
+    public void Reused_zstd_encoder_should_keep_its_level_and_forget_a_block_that_did_not_fit()
+    {
+        var content = Rows.Bytes(string.Concat(Enumerable.Range(0, 2_000).Select(i => $"some text {i * i % 977}, ")));
+        var first = new byte[content.Length];
+        var second = new byte[content.Length];
+        var length = ZstdBlocks.Encode(content, first, ZstdBlocks.LimitLevel);
+
+        Assert.Equal(0, ZstdBlocks.Encode(content, new byte[10], ZstdBlocks.LimitLevel));
+
+        Assert.Equal(length, ZstdBlocks.Encode(content, second, ZstdBlocks.LimitLevel));
+        Assert.Equal(first, second);
+    }
+
+    [Fact]
     public void Blocks_should_cost_zstd_no_memory_once_its_contexts_are_made()
     {
         var content = Rows.Bytes(string.Concat(Enumerable.Range(0, 200).Select(i => $"some text {i % 17}, ")));
