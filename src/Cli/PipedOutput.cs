@@ -1,6 +1,5 @@
 using System.Runtime.InteropServices;
 using AkkaKv.Storage;
-using Microsoft.Win32.SafeHandles;
 
 namespace AkkaKv.Cli;
 
@@ -41,11 +40,12 @@ internal sealed partial class PipedOutput(Stream output) : OutputStream
     /// <summary>Call before a dump of the data. It protects a file that the shell has just created or emptied for the output.</summary>
     public static void MakeNewFilePrivate()
     {
-        if (OperatingSystem.IsWindows() || FileKind.IsSpecial("/dev/stdout")) return;
-        using var file = new SafeFileHandle(StandardOutput, ownsHandle: false);
+        if (OperatingSystem.IsWindows()) return;
+        using var file = Console.OpenStandardOutputHandle();
         try
         {
-            if (RandomAccess.GetLength(file) == 0) File.SetUnixFileMode(file, OwnerOnly.FilePermissions);
+            if (file.Type == FileHandleType.RegularFile && RandomAccess.GetLength(file) == 0)
+                File.SetUnixFileMode(file, OwnerOnly.FilePermissions);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or NotSupportedException)
         {

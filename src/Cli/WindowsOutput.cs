@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
+using Microsoft.Win32.SafeHandles;
 
 namespace AkkaKv.Cli;
 
@@ -7,8 +8,6 @@ namespace AkkaKv.Cli;
 [SupportedOSPlatform("windows")]
 internal static partial class WindowsOutput
 {
-    private const int StandardOutput = -11;
-
     /// <summary>FilePipeLocalInformation, which consists of ten numbers.</summary>
     private const int PipeInformation = 24;
     private const int PipeFields = 10;
@@ -18,12 +17,14 @@ internal static partial class WindowsOutput
     /// <summary>ERROR_BROKEN_PIPE, ERROR_NO_DATA and ERROR_PIPE_NOT_CONNECTED.</summary>
     private static readonly int[] ClosedErrors = [109, 232, 233];
 
+    private static readonly SafeFileHandle Output = Console.OpenStandardOutputHandle();
+
     /// <summary>Returns false if the reader has closed the pipe.</summary>
     public static bool TryWrite(ReadOnlySpan<byte> bytes)
     {
         while (!bytes.IsEmpty)
         {
-            if (!Write(HandleOf(StandardOutput), bytes, bytes.Length, out var written, overlapped: 0))
+            if (!Write(Output, bytes, bytes.Length, out var written, overlapped: 0))
             {
                 var error = Marshal.GetLastPInvokeError();
                 return ClosedErrors.Contains(error) ? false : throw new IOException(Marshal.GetPInvokeErrorMessage(error));
@@ -40,7 +41,7 @@ internal static partial class WindowsOutput
     {
         Span<nint> status = stackalloc nint[2];
         Span<int> pipe = stackalloc int[PipeFields];
-        while (Query(HandleOf(StandardOutput), status, pipe, PipeFields * sizeof(int), PipeInformation) == 0)
+        while (Query(Output, status, pipe, PipeFields * sizeof(int), PipeInformation) == 0)
         {
             if (pipe[StateField] == ClosingState) return true;
             Thread.Sleep(TimeSpan.FromMilliseconds(200));
@@ -49,13 +50,10 @@ internal static partial class WindowsOutput
         return false;
     }
 
-    [LibraryImport("kernel32", EntryPoint = "GetStdHandle")]
-    private static partial nint HandleOf(int stream);
-
     [LibraryImport("kernel32", EntryPoint = "WriteFile", SetLastError = true)]
     [return: MarshalAs(UnmanagedType.Bool)]
-    private static partial bool Write(nint file, ReadOnlySpan<byte> bytes, int count, out int written, nint overlapped);
+    private static partial bool Write(SafeFileHandle file, ReadOnlySpan<byte> bytes, int count, out int written, nint overlapped);
 
     [LibraryImport("ntdll", EntryPoint = "NtQueryInformationFile")]
-    private static partial int Query(nint file, Span<nint> status, Span<int> information, int bytes, int kind);
+    private static partial int Query(SafeFileHandle file, Span<nint> status, Span<int> information, int bytes, int kind);
 }

@@ -6,7 +6,7 @@ internal static class ImportCommand
 {
     private const string Description =
         "Import records from files, a database or Redis. Writes are retried if nodes fail.\n\n"
-        + "Reads JSON, CSV and TSV in UTF-8 or UTF-16, optionally compressed with gzip or zstd, and the output of "
+        + "Reads JSON, CSV and TSV in UTF-8 or with a byte order mark, optionally compressed with gzip or zstd, and the output of "
         + "`etcdctl get -w json`, `consul kv export` and redis-dump.\n\n"
         + "A record has a key, a value, and optionally contentType and expiresAt or ttl. Use --as-object to store other fields or "
         + "--ignore to omit them. A record fails if a part of it would be lost, or if it would overwrite another record.";
@@ -25,7 +25,7 @@ internal static class ImportCommand
         };
         var format = RecordFormatOptions.Format();
         var separator = RecordFormatOptions.Separator();
-        var encoding = Text("--encoding", "NAME", "File encoding if not UTF-8 or UTF-16, such as windows-1252");
+        var encoding = Text("--encoding", "NAME", "Encoding of a file that is not UTF-8 and has no byte order mark, such as windows-1252");
         var key = Text("--key", "NAME", "Key field or column; without a value field, all fields are stored as a JSON object");
         var columns = Text("--columns", "NAME,NAME,...", "Column names of a table that has no header");
         var header = new Option<bool>("--header") { Description = "Treat the first row as a header, even if --key is a number" };

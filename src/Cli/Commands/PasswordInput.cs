@@ -53,9 +53,7 @@ internal static class PasswordInput
         var bytes = buffer.AsSpan(0, source.ReadAtLeast(buffer, buffer.Length, throwOnEndOfStream: false));
         if (bytes.Length > LimitBytes) throw CliException.Usage($"The {kind} in {name} is too long.");
         // Windows PowerShell saves redirected output as UTF-16 with a byte order mark.
-        Encoding encoding = bytes is [0xFF, 0xFE, ..] or [0xFE, 0xFF, ..]
-            ? new UnicodeEncoding(bigEndian: bytes[0] == 0xFE, byteOrderMark: false, throwOnInvalidBytes: true)
-            : new UTF8Encoding(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+        var encoding = TextEncoding.Strict(TextEncoding.OfMark(bytes));
         string text;
         try
         {

@@ -14,7 +14,7 @@ internal static class TransactionCommand
         var file = new Argument<string>("FILE") { Description = "JSON file with the lists 'if' and 'then', or - for standard input" };
         var encoding = new Option<string?>("--encoding")
         {
-            Description = "File encoding if not UTF-8 or UTF-16, such as windows-1252",
+            Description = "Encoding of a file that is not UTF-8 and has no byte order mark, such as windows-1252",
             HelpName = "NAME",
         };
         var command = new Command("txn", Description) { file, encoding };

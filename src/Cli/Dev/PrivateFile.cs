@@ -12,7 +12,7 @@ internal static class PrivateFile
     {
         var file = Create(path, new FileStreamOptions { Mode = mode, Access = FileAccess.Write, Share = FileShare.ReadWrite });
         // The file may have existed before, with other permissions. A device or a pipe is shared with other programs.
-        if (!OperatingSystem.IsWindows() && !FileKind.IsSpecial(path))
+        if (!OperatingSystem.IsWindows() && file.SafeFileHandle.Type == FileHandleType.RegularFile)
             File.SetUnixFileMode(file.SafeFileHandle, OwnerOnly.FilePermissions);
         return file;
     }

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace AkkaKv.Cli;
 
-/// <summary>Distinguishes files from pipes, sockets and devices, which .NET does not.</summary>
+/// <summary>Distinguishes files from pipes, sockets and devices. .NET must open a path for that, which blocks on a named pipe.</summary>
 internal static partial class FileKind
 {
     private const int CurrentDirectory = -100;

@@ -1,5 +1,4 @@
 using System.IO.Compression;
-using ZstdSharp;
 
 namespace AkkaKv.Cli;
 
@@ -24,7 +23,7 @@ internal static class NamedFormat
     public static Stream? Compress(Stream target, string? path) => Path.GetExtension(path) switch
     {
         ".gz" => new GZipStream(target, CompressionLevel.Optimal, leaveOpen: true),
-        ".zst" => new CompressionStream(target, leaveOpen: true),
+        ".zst" => new ZstandardStream(target, CompressionLevel.Optimal, leaveOpen: true),
         _ => null,
     };
 }

@@ -19,7 +19,7 @@ internal static class TransactionFile
     /// <summary>Returns the body of the request.</summary>
     /// <param name="file">The bytes of the file. The method disposes the stream.</param>
     /// <param name="name">The display name of the file.</param>
-    /// <param name="encoding">The encoding that the user specified, or null to detect it.</param>
+    /// <param name="encoding">The encoding that the user specified, or null for UTF-8. A byte order mark overrides it.</param>
     /// <param name="cancellationToken">Cancels the read.</param>
     /// <exception cref="CliException">The file is too large, or is not JSON.</exception>
     public static async Task<ReadOnlyMemory<byte>> ReadAsync(
@@ -29,7 +29,7 @@ internal static class TransactionFile
         // The node rejects an empty body.
         if (text.IsEmpty) return text;
         if (!Utf8.IsValid(text.Span))
-            throw CliException.Usage($"{name} is not UTF-8 or UTF-16 text.", "Specify its encoding, such as --encoding windows-1252.");
+            throw CliException.Usage($"{name} is not UTF-8 text.", "Specify its encoding, such as --encoding windows-1252.");
         try
         {
             using var document = JsonDocument.Parse(text, JsonRecord.Options);

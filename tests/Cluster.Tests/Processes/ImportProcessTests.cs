@@ -36,7 +36,7 @@ public sealed class ImportProcessTests
 
         Assert.Equal((0, "john"), (import.ExitCode, Encoding.UTF8.GetString(server.Store["name"]!)));
         Assert.Contains("akkakv.dll", files, StringComparison.Ordinal);
-        foreach (var library in new[] { "Npgsql", "SqlClient", "Sqlite", "CsvHelper", "SharpZipLib" })
+        foreach (var library in new[] { "Npgsql", "SqlClient", "Sqlite", "CsvHelper" })
             Assert.DoesNotContain(library, files, StringComparison.Ordinal);
     }
 

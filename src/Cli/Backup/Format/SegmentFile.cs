@@ -1,6 +1,8 @@
+using System.Buffers;
 using System.Buffers.Binary;
+using System.IO.Compression;
 using AkkaKv.Node;
-using ZstdSharp;
+using AkkaKv.Protocol;
 
 namespace AkkaKv.Cli;
 
@@ -14,7 +16,7 @@ internal static class SegmentFile
     private const int HeaderBytes = MagicBytes + sizeof(uint);
 
     /// <summary>Higher levels would make compression the slowest step of a backup.</summary>
-    private const int CompressionLevel = 1;
+    private const int Level = 1;
 
     private static ReadOnlySpan<byte> DataMagic => "AKKAKVD1"u8;
 
@@ -53,13 +55,15 @@ internal static class SegmentFile
 
     private static ReadOnlyMemory<byte> Encode(ReadOnlySpan<byte> magic, ReadOnlySpan<byte> content)
     {
-        var bound = HeaderBytes + Compressor.GetCompressBound(content.Length);
+        var bound = HeaderBytes + (int)ZstandardEncoder.GetMaxCompressedLength(content.Length);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(bound, MaximumBytes, nameof(content));
         var file = GC.AllocateUninitializedArray<byte>(bound);
         magic.CopyTo(file);
         BinaryPrimitives.WriteInt32LittleEndian(file.AsSpan(MagicBytes), content.Length);
-        using var compressor = new Compressor(CompressionLevel);
-        return file.AsMemory(0, HeaderBytes + compressor.Wrap(content, file.AsSpan(HeaderBytes)));
+        using var encoder = new ZstandardEncoder(Level);
+        var status = encoder.Compress(content, file.AsSpan(HeaderBytes), out _, out var written, isFinalBlock: true);
+        Invariant.Assert(status == OperationStatus.Done);
+        return file.AsMemory(0, HeaderBytes + written);
     }
 
     private static byte[] Decode(ReadOnlySpan<byte> magic, ReadOnlySpan<byte> file)
@@ -68,16 +72,8 @@ internal static class SegmentFile
         var length = BinaryPrimitives.ReadUInt32LittleEndian(file[MagicBytes..]);
         if (length is 0 or > MaximumBytes) throw new InvalidDataException($"its header gives a length of {length} bytes");
         var content = GC.AllocateUninitializedArray<byte>((int)length);
-        try
-        {
-            using var decompressor = new Decompressor();
-            return decompressor.Unwrap(file[HeaderBytes..], content.AsSpan()) == length
-                ? content
-                : throw new InvalidDataException("it is shorter than its header says");
-        }
-        catch (ZstdException e)
-        {
-            throw new InvalidDataException($"it cannot be decompressed: {e.Message}", e);
-        }
+        if (!ZstandardDecoder.TryDecompress(file[HeaderBytes..], content, out var written))
+            throw new InvalidDataException("it cannot be decompressed");
+        return written == length ? content : throw new InvalidDataException("it is shorter than its header says");
     }
 }

@@ -1,6 +1,4 @@
 using System.Text;
-using ICSharpCode.SharpZipLib;
-using ZstdSharp;
 
 namespace AkkaKv.Cli;
 
@@ -89,17 +87,14 @@ internal sealed class HeadStream : ForwardOnlyStream
         }
     }
 
-    private CliException? Explain(Exception exception)
+    private CliException? Explain(Exception exception) => exception switch
     {
-        var reason = exception switch
-        {
-            EndOfStreamException => "contains truncated compressed data",
-            SharpZipBaseException or ZstdException => "contains corrupt or incomplete compressed data",
-            DecoderFallbackException => "contains bytes that are invalid in its encoding",
-            _ => null,
-        };
-        return reason is null
-            ? null
-            : new CliException(ExitCode.Failed, $"{_name} {reason}.", "Check the file and run the command again.", "BadInput");
-    }
+        InvalidDataException => new CliException(
+            ExitCode.Failed, $"{_name} contains corrupt or incomplete compressed data.", "Check the file and run the command again.",
+            "BadInput"),
+        DecoderFallbackException => new CliException(
+            ExitCode.Failed, $"{_name} contains bytes that are invalid in its encoding.",
+            "Check the file. If it has no byte order mark, specify the correct encoding with --encoding.", "BadInput"),
+        _ => null,
+    };
 }

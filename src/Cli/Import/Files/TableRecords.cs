@@ -18,9 +18,6 @@ internal sealed class TableRecords
     private readonly RecordFields _rules;
     private readonly ImportNotices _notices;
     private readonly bool _hasSeparatorHint;
-
-    /// <summary>A separator that the parser does not support (<see cref="LongSeparatorStream"/>); otherwise null.</summary>
-    private readonly byte[]? _longSeparator;
     private (long Line, string Error) _lastError;
 
     /// <param name="input">The text of the file.</param>
@@ -28,15 +25,22 @@ internal sealed class TableRecords
     /// <param name="layout">Provides the separator, if it is known.</param>
     /// <param name="rules">Turns cells into a record.</param>
     /// <param name="notices">Receives notices about how the file is interpreted.</param>
+    /// <exception cref="CliException">The separator has several bytes.</exception>
     public TableRecords(InputText input, string name, FileLayout layout, RecordFields rules, ImportNotices notices)
     {
+        if (layout.Separator is { Length: > 1 })
+        {
+            throw CliException.Usage(
+                "The CSV separator must be one ASCII character.",
+                "Replace the separator in the file, or use --format tsv for keys and values.");
+        }
+
         _input = input;
         _name = name;
         _layout = layout;
         _rules = rules;
         _notices = notices;
         _hasSeparatorHint = input.Text.Head.StartsWith("sep="u8);
-        _longSeparator = layout.Separator is { Length: > 1 } ? layout.Separator : null;
     }
 
     public async IAsyncEnumerable<SourceItem> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken)
@@ -49,7 +53,7 @@ internal sealed class TableRecords
         {
             if (columns is null && !IsBlank(table))
             {
-                isMarked = _longSeparator is null && ExportMarks.OfCsvHeader(table.RawRecord) == ExportMark.First;
+                isMarked = ExportMarks.OfCsvHeader(table.RawRecord) == ExportMark.First;
                 (columns, var isHeader) = ReadHeader(table);
                 _notices.Add($"Reading {_name} as CSV ({_input.EncodingName}, separator {DisplaySeparator(table)}"
                     + (hasPadding ? ", spaces around fields trimmed" : "")
@@ -81,7 +85,7 @@ internal sealed class TableRecords
         while (await MoveAsync(table, cancellationToken))
         {
             if (!IsBlank(table))
-                hasPadding ??= _longSeparator is null && IsPaddedHeader(table);
+                hasPadding ??= IsPaddedHeader(table);
             if (_lastError == (table.LineNumber, TextAfterQuote) && NeedsBackslashEscapes(table))
             {
                 throw new CliException(
@@ -100,19 +104,12 @@ internal sealed class TableRecords
     {
         if (_rules.Options.HasBackslashEscapes)
             text = new BackslashEscapeStream(text);
-        if (_longSeparator is not null)
-            text = new LongSeparatorStream(text, _longSeparator);
         return CsvReader.Create(text, Options(trim));
     }
 
     private CsvReaderOptions Options(bool trim) => new()
     {
-        Separator = _layout.Separator switch
-        {
-            null => null,
-            [var one] => (char)one,
-            _ => LongSeparatorStream.Comma,
-        },
+        Separator = _layout.Separator is [var separator] ? (char)separator : null,
         HasHeader = false,
         TrackLineNumbers = true,
         MaxRecordSize = LineReader.LimitBytes,
@@ -173,7 +170,7 @@ internal sealed class TableRecords
             $"{_name}:{table.LineNumber} has no column named \"{_rules.KeyName ?? "key"}\".",
             "The first line must be a header, such as key,value. Remove any title rows, or select the key column with --key NAME. "
             + "For several key columns, use --key-template. Without a header, name the columns with --columns. "
-            + "For another separator, use --format csv --separator TEXT.",
+            + "For another separator, use --format csv --separator CHAR.",
             "BadInput");
     }
 

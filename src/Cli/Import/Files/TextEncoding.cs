@@ -1,24 +1,27 @@
-using System.Buffers.Binary;
 using System.Text;
 using System.Text.Unicode;
 
 namespace AkkaKv.Cli;
 
-/// <summary>Detects a file's encoding from its byte order mark or its first bytes.</summary>
+/// <summary>Selects an encoding by a byte order mark or by its name.</summary>
 internal static class TextEncoding
 {
-    /// <summary>Returns the encoding, which defaults to UTF-8, and the length of the byte order mark.</summary>
-    public static (Encoding Encoding, int MarkBytes) Of(ReadOnlySpan<byte> head) => head switch
+    private const int LongestMarkBytes = 4;
+
+    private static readonly UTF8Encoding UnmarkedUtf8 = new(encoderShouldEmitUTF8Identifier: false);
+
+    /// <summary>Returns the encoding whose preamble begins the text, or else UTF-8 with an empty preamble.</summary>
+    public static Encoding OfMark(ReadOnlySpan<byte> head)
     {
-        [0xef, 0xbb, 0xbf, ..] => (Encoding.UTF8, 3),
-        [0xff, 0xfe, 0, 0, ..] => (Encoding.UTF32, 4),
-        [0, 0, 0xfe, 0xff, ..] => (new UTF32Encoding(bigEndian: true, byteOrderMark: true), 4),
-        [0xff, 0xfe, ..] => (Encoding.Unicode, 2),
-        [0xfe, 0xff, ..] => (Encoding.BigEndianUnicode, 2),
-        _ when IsUtf16(head, isBigEndian: false) => (Encoding.Unicode, 0),
-        _ when IsUtf16(head, isBigEndian: true) => (Encoding.BigEndianUnicode, 0),
-        _ => (Encoding.UTF8, 0),
-    };
+        var start = new MemoryStream(head[..Math.Min(head.Length, LongestMarkBytes)].ToArray());
+        using var reader = new StreamReader(start, UnmarkedUtf8, detectEncodingFromByteOrderMarks: true);
+        _ = reader.Peek();
+        return reader.CurrentEncoding;
+    }
+
+    /// <summary>Returns a variant that throws on invalid bytes instead of replacing them.</summary>
+    public static Encoding Strict(Encoding encoding) =>
+        Encoding.GetEncoding(encoding.CodePage, EncoderFallback.ExceptionFallback, DecoderFallback.ExceptionFallback);
 
     /// <summary>Looks up an encoding by name.</summary>
     /// <exception cref="CliException">The name is unknown.</exception>
@@ -35,29 +38,16 @@ internal static class TextEncoding
         }
     }
 
-    /// <summary>
-    /// Detects UTF-16 without a byte order mark: the bytes are ordinary text as UTF-16, but as UTF-8 they are invalid or contain many NUL
-    /// characters.
-    /// </summary>
-    private static bool IsUtf16(ReadOnlySpan<byte> head, bool isBigEndian)
+    /// <summary>True if the text must be rejected, because it would be imported as binary keys and values.</summary>
+    public static bool IsUnmarkedUtf16(ReadOnlySpan<byte> head)
     {
-        // The head may end in the middle of a character.
-        var lines = head[..(head.LastIndexOf((byte)'\n') + 1)];
-        if (head.Count((byte)0) < (Utf8.IsValid(lines) ? head.Length / 4 : 1))
-            return false;
-        var hasSeparator = false;
-        var needsLowSurrogate = false;
-        for (; head.Length >= 2; head = head[2..])
-        {
-            var unit = isBigEndian ? BinaryPrimitives.ReadUInt16BigEndian(head) : BinaryPrimitives.ReadUInt16LittleEndian(head);
-            if (unit is < 0x20 and not ('\t' or '\r' or '\n') or 0xfffe or 0xffff)
-                return false;
-            if (char.IsLowSurrogate((char)unit) != needsLowSurrogate)
-                return false;
-            needsLowSurrogate = char.IsHighSurrogate((char)unit);
-            hasSeparator |= unit is '\t' or ',' or ';' or '{' or '=';
-        }
+        // Values in UTF-8 text may contain some NUL bytes. The head may end in the middle of a character.
+        var isUtf8 = Utf8.IsValid(head[..(head.LastIndexOf((byte)'\n') + 1)]);
+        var minimumNuls = isUtf8 ? head.Length / 4 : 1;
+        return head.Count((byte)0) >= minimumNuls
+            && (HasRecords(Encoding.Unicode.GetString(head)) || HasRecords(Encoding.BigEndianUnicode.GetString(head)));
 
-        return hasSeparator;
+        static bool HasRecords(string text) => text.Any(each => each is '\t' or ',' or ';' or '{' or '=')
+            && !text.TrimEnd('\uFFFD').Any(each => each is >= '\uFFFD' or (< ' ' and not ('\t' or '\r' or '\n')));
     }
 }

@@ -1,6 +1,5 @@
 using System.IO.Compression;
 using System.Text;
-using ZstdSharp;
 
 namespace AkkaKv.Cli.Tests;
 
@@ -12,17 +11,41 @@ public sealed class InputTextTests
     [InlineData("utf-8", true)]
     [InlineData("utf-8", false)]
     [InlineData("utf-16", true)]
-    [InlineData("utf-16", false)]
     [InlineData("utf-16BE", true)]
-    [InlineData("utf-16BE", false)]
     [InlineData("utf-32", true)]
-    public async Task Import_should_read_unicode_with_and_without_a_byte_order_mark(string encoding, bool hasMark)
+    public async Task Import_should_read_utf8_or_follow_the_byte_order_mark(string encoding, bool hasMark)
     {
         foreach (var text in new[] { Lines, "key;value\r\nname;Zoë\r\ncity;Rome\r\n", "{\"key\":\"name\",\"value\":\"Zoë\"}\n{\"key\":\"city\",\"value\":\"Rome\"}" })
         {
             var bytes = Encoding.GetEncoding(encoding).GetBytes(hasMark ? "\ufeff" + text : text);
             Assert.Equal("name=Zoë city=Rome", (await ReadSource.OfAsync(bytes)).Text);
         }
+    }
+
+    [Theory]
+    [InlineData("utf-16le", "file")]
+    [InlineData("utf-16be", "keys.tsv")]
+    [InlineData("utf-16be", "table.csv")]
+    public async Task Utf16_without_a_byte_order_mark_should_need_the_encoding_option(string name, string file)
+    {
+        var encoding = TextEncoding.Named(name);
+        var bytes = encoding.GetBytes(Lines);
+
+        var refused = await Assert.ThrowsAsync<CliException>(() => ReadSource.OfAsync(bytes, file));
+
+        Assert.Contains("UTF-16 without a byte order mark", refused.Message, StringComparison.Ordinal);
+        Assert.Contains($"--encoding {name}", refused.NextStep, StringComparison.Ordinal);
+        Assert.Equal("name=Zoë city=Rome", (await ReadSource.OfAsync(bytes, options: new ImportOptions { Encoding = encoding })).Text);
+    }
+
+    [Fact]
+    public async Task Invalid_text_should_be_an_error_that_names_the_encoding_option()
+    {
+        byte[] unpairedSurrogate = [.. Encoding.Unicode.GetBytes("\ufeffname\t"), 0x00, 0xd8, .. Encoding.Unicode.GetBytes("x\n")];
+
+        var refused = await Assert.ThrowsAsync<CliException>(() => ReadSource.OfAsync(unpairedSurrogate));
+
+        Assert.Contains("--encoding", refused.NextStep, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -39,7 +62,11 @@ public sealed class InputTextTests
     [InlineData(1)]
     public async Task Import_should_read_compressed_input_from_files_and_slow_pipes(int step)
     {
-        foreach (var bytes in new[] { Gzip(Lines), Zstd(Lines), [.. Gzip("name\tZoë\n"), .. Gzip("city\tRome\n")] })
+        byte[][] files =
+        [
+            Gzip(Lines), Zstd(Lines), [.. Gzip("name\tZoë\n"), .. Gzip("city\tRome\n")], [.. Zstd("name\tZoë\n"), .. Zstd("city\tRome\n")],
+        ];
+        foreach (var bytes in files)
             Assert.Equal("name=Zoë city=Rome", (await ReadSource.OfAsync(bytes, wrap: stream => new Pipe(stream, step))).Text);
     }
 
@@ -81,7 +108,7 @@ public sealed class InputTextTests
 
     private static byte[] Gzip(string text) => Compress(text, target => new GZipStream(target, CompressionLevel.Fastest, leaveOpen: true));
 
-    private static byte[] Zstd(string text) => Compress(text, target => new CompressionStream(target, leaveOpen: true));
+    private static byte[] Zstd(string text) => Compress(text, target => new ZstandardStream(target, CompressionLevel.Fastest, leaveOpen: true));
 
     private static byte[] Compress(string text, Func<Stream, Stream> open)
     {

@@ -37,8 +37,7 @@ public sealed class TableRecordsTests
     [InlineData("1,Ann,x\n2,\"Bo, Jr\",y\n", null)]
     [InlineData("1\tAnn\tx\n2\tBo, Jr\ty", null)]
     [InlineData("ID;Name;Note\n1;Ann;x\n2;Bo, Jr;y", null)]
-    [InlineData("1##Ann##x\r\n\r\n2##Bo, Jr##\r\n", "##")]
-    [InlineData("1§\"Ann\"§x\n2§Bo, Jr§y", "§")]
+    [InlineData("1#Ann#x\r\n\r\n2#Bo, Jr#\r\n", "#")]
     public async Task Columns_option_should_name_the_columns_of_every_record(string text, string? separator)
     {
         var format = separator is null ? null : new RecordFormat(FormatKind.Tsv, separator) { IsImplied = true };
@@ -75,16 +74,16 @@ public sealed class TableRecordsTests
     public async Task Numeric_key_name_that_is_no_position_should_need_no_confirmation() =>
         Assert.Single((await ReadSource.OfAsync("name,2020\nAnn,a\n", options: new() { KeyName = "2020" })).Rows);
 
-    [Fact]
-    public async Task Long_separator_should_be_found_across_reads_and_not_inside_quotes()
+    [Theory]
+    [InlineData("##")]
+    [InlineData("§")]
+    public async Task Separator_of_several_bytes_should_be_rejected(string separator)
     {
-        var rows = string.Concat(Enumerable.Repeat("a#1##5\" pipe, #\n\"b##\"##\"x\n\"\"y\"\"\"\nc##\"1\",2\n", 2_000));
+        var options = new ImportOptions { Format = new RecordFormat(FormatKind.Csv, separator) };
 
-        var read = await ReadSource.OfAsync($"key##value\n{rows}", options: new() { Format = new RecordFormat(FormatKind.Csv, "##") });
+        var refused = await Assert.ThrowsAsync<CliException>(() => ReadSource.OfAsync($"key{separator}value\n", options: options));
 
-        var expected = Enumerable.Repeat("a#1=5\" pipe, # b##=x\n\"y\" (unexpected text after a closing quote)", 2_000);
-        Assert.Equal(string.Join(' ', expected), read.Text);
-        Assert.Equal([2, 3, 5], read.Records.Take(3).Select(each => each.Line));
+        Assert.Equal((ExitCode.Usage, "The CSV separator must be one ASCII character."), (refused.ExitCode, refused.Message));
     }
 
     [Theory]
