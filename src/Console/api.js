@@ -55,9 +55,9 @@ const texts = query => Object.fromEntries(Object.entries(query).map(([name, valu
 const get = async (path, query = {}) => (await send('GET', path, { query: texts(query) })).json();
 const post = async (path, query = {}, timeout) => (await send('POST', path, { query: texts(query), timeout })).json();
 
-/** The access control mode and the caller's rights. Empty if the node cannot tell: it is starting, or runs an older release. */
+/** The access control mode and the caller's rights. Empty while the node is starting. */
 export async function whoami(credentials) {
-  const response = await send('GET', 'whoami', { timeout: 5000, expect: [200, 404, 503], credentials });
+  const response = await send('GET', 'whoami', { timeout: 5000, expect: [200, 503], credentials });
   return response.ok ? response.json() : {};
 }
 
@@ -118,8 +118,7 @@ export const explain = async key => (await send('GET', 'cluster/explain', { quer
  * @param position The previous page's cursor. In key order, also the key from which the listing started.
  */
 export async function list(prefix, order, { cursor, from }, signal) {
-  // Older nodes reject the order parameter, and token order is the default.
-  const query = texts({ order: order === 'key' ? order : null, prefix: prefix || null, from, values: false, cursor, limit: 1000 });
+  const query = texts({ order, prefix: prefix || null, from, values: false, cursor, limit: 1000 });
   return pageOf(await send('GET', 'kv', { query, signal }));
 }
 
@@ -136,8 +135,8 @@ async function pageOf(response) {
   return { rows, cursor: response.headers.get('X-AkkaKv-Cursor'), isIncomplete: response.headers.has('X-AkkaKv-Incomplete') };
 }
 
-/** True if a listing failed only because key order is unavailable: the indexes are being built, or a node runs an older release. */
-export const isOrderUnavailable = error => error.error === 'IndexNotReady' || error.message.includes("parameter 'order'");
+/** True if a listing failed only because key order is unavailable while the indexes are being built. */
+export const isOrderUnavailable = error => error.error === 'IndexNotReady';
 
 /** Returns a key's versions, their ETag and the context that supersedes them. Unlike GET, this route includes content types. */
 export async function read(key) {

@@ -185,8 +185,6 @@ function verdict({ unresponsiveSince, status }) {
     return ['warning', 'Cluster status unknown', `Showing the last status from ${status.node}. Retrying every two seconds.`];
   }
 
-  // Behind a load balancer, the status can come from a node of an earlier release.
-  if (!status.health) return ['note', `${status.node} runs an earlier release`, 'See the findings for the health of the cluster.'];
   return [status.health.level, status.health.headline, status.health.detail];
 }
 
@@ -240,7 +238,7 @@ const backup = ({ id, ageSeconds, keys, isIncremental }) => [
   h('small', { class: 'dim' }, `${isIncremental ? 'Incremental' : 'Full'}, ${id}`),
 ];
 
-/** Key and garbage estimates. Members that run an older release report none. */
+/** Key and garbage estimates. */
 function reclamation(spaces, estimatedKeys) {
   if (estimatedKeys === undefined) return [];
   const blocker = spaces.find(space => space.purgeBlockedBy)?.purgeBlockedBy;

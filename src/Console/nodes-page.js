@@ -52,11 +52,10 @@ function versions(members) {
   const processes = members.map(({ figures }) => figures?.process).filter(Boolean);
   const releases = [...new Set(processes.map(({ version }) => partsOf(version)[0]))];
   const names = releases.sort(byName).map(release => `version ${release}`);
-  if (members.some(({ figures }) => figures && !figures.process)) names.push('an older release');
   return names.length === 0 ? '' : `Running ${list(names)}.`;
 }
 
-const whyMissing = ({ state, figures }) => state !== 'up' ? state : figures ? 'Older release' : 'No report';
+const whyMissing = ({ state }) => state === 'up' ? 'No report' : state;
 
 function processCells({ version, uptimeSeconds, cpuCores, cpuCount, cpuAllowance = cpuCount, memoryBytes, memoryLimitBytes }) {
   const [release, build] = partsOf(version);

@@ -29,7 +29,6 @@ export class PrefixDeletion {
     for (let cursor; cursor !== null;) {
       const page = await api.list(this.#prefix, 'key', { cursor }, signal);
       const rows = page.rows.filter(({ isLock }) => !isLock);
-      if (rows.some(({ etag }) => etag === undefined)) throw new Error('The listing has no ETags. Finish upgrading the nodes.');
       this.#locks += page.rows.length - rows.length;
       if (this.rows.push(...rows) > KEYS_LIMIT)
         throw new Error(`More than ${number(KEYS_LIMIT)} keys have this prefix. Use akkakv delete --prefix instead.`);

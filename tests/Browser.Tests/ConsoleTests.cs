@@ -284,10 +284,10 @@ public sealed class ConsoleTests(ConsoleInBrowser browser)
     [BrowserFact]
     public async Task Cluster_page_should_show_what_waits_until_the_upgrade_is_finalized()
     {
-        await using var cluster = await OneNode.StartAsync("akkakv.cluster.start-finalized = off");
+        await using var cluster = await OneNode.StartAsync("akkakv.trials.first-version = \"0.5.0\"");
         await using var page = await browser.OpenAsync(cluster[0], "cluster");
         var findings = page.Tab.GetByLabel("Findings");
-        await ConsolePage.SeesAsync(findings, "Revocation of client certificates");
+        await ConsolePage.SeesAsync(findings, "Rejecting the cursor of another listing");
         await ConsolePage.SeesAsync(findings, "akkakv cluster finalize");
 
         await cluster.Http.PostAsync("/cluster/finalize", "");
@@ -299,10 +299,10 @@ public sealed class ConsoleTests(ConsoleInBrowser browser)
     public async Task Mixed_version_cluster_should_show_what_each_member_reports()
     {
         await using var page = await browser.OpenAsync(Cluster[0], "nodes", width: 390, prepare: ScriptedCluster.AnswerAsync);
-        await ConsolePage.SeesAsync(page.Tab.Locator(".verdict"), "199 of 200 nodes upRunning version 0.2.0 and an older release.");
+        await ConsolePage.SeesAsync(page.Tab.Locator(".verdict"), "199 of 200 nodes upRunning version 0.5.0 and version 0.6.0.");
         var rows = page.Tab.Locator("tbody tr");
         await ConsolePage.SeesAsync(rows.First, "12 days1.25 of 83.0 GB of 4.0 GB2026-03-01 08:00 UTC");
-        await ConsolePage.SeesAsync(rows.Last, "Older release");
+        await ConsolePage.SeesAsync(rows.Last, "0.5.0");
         await ConsolePage.SeesAsync(rows.Filter(new LocatorFilterOptions { HasText = ScriptedCluster.Away }), "down");
         Assert.True(await page.Tab.EvaluateAsync<bool>(Phone), "The page is wider than the phone.");
 

@@ -58,9 +58,9 @@ internal static class ScriptedCluster
                 space = new { tableBytes = 1L << 36, memtableBytes = 4096, freeBytes = 1L << 38 },
                 repair = new { enabled = true, oldestExchangeSeconds = 412.5 },
                 clock = new { leadMilliseconds = 1 },
-                process = node % Racks > 0 ? null : new
+                process = NameOf(node) == Away ? null : new
                 {
-                    version = "0.2.0+0123456789abcdef",
+                    version = node % Racks > 0 ? "0.5.0+0123456789abcdef" : "0.6.0+0123456789abcdef",
                     uptimeSeconds = 12 * 86_400,
                     cpuCores = 1.25,
                     cpuCount = 8,
