@@ -46,7 +46,7 @@ internal sealed class BackupChain(BackupRepository repository, IReadOnlyList<Bac
         }
 
         async Task<IReadOnlyList<TokenState>> LoadAsync(BackupManifest backup, BackupSegment segment) =>
-            segment.States is not null && backup.HashEpoch == hashEpoch
+            segment.States is not null && hashEpoch is not null && backup.HashEpoch == hashEpoch
                 ? await repository.ReadStatesAsync(backup.Id, segment, cancellation)
                 : [.. (await repository.ReadIndexAsync(backup.Id, segment, cancellation)).Select(TokenState.Of)];
     }

@@ -10,13 +10,13 @@ internal sealed record ClusterMetadata(DateTimeOffset Time, byte[] EncodedRing, 
     /// <summary>The latest restore, whose state may be "none"; null if it cannot be read.</summary>
     public RestoreResponse? Restore { get; init; }
 
-    /// <summary>The time since the node started; null if it runs a release that exports no states.</summary>
-    public TimeSpan? Uptime { get; init; }
+    /// <summary>The time since the node started.</summary>
+    public TimeSpan Uptime { get; init; }
 
     /// <summary>The cluster's <see cref="BackupMarks"/>.</summary>
     public IReadOnlyList<string> Marks { get; init; } = [];
 
-    /// <summary>True if the cluster has several data centers, and the node supports local backups.</summary>
+    /// <summary>True if the cluster has several data centers.</summary>
     public bool SpansDataCenters { get; init; }
 
     /// <summary>The scope of a backup that begins now; null for a complete backup.</summary>
@@ -49,22 +49,17 @@ internal interface IBackupSource
 
     Task ReleaseAsync(BackupManifest backup, CancellationToken cancellation);
 
-    /// <summary>Returns an <see cref="ExportedRange"/>, followed by the entries that differ from the encoded digests.</summary>
-    Task<ReadOnlyMemory<byte>> ExportAsync(
+    /// <summary>Returns an <see cref="ExportedRange"/>, followed by the entries and states that differ from the known states.</summary>
+    Task<ReadOnlyMemory<byte>> ExportChangesAsync(
         BackupManifest backup, ulong first, ulong last, ReadOnlyMemory<byte> known, CancellationToken cancellation);
 
-    /// <summary>Like <see cref="ExportAsync"/>, but takes encoded states and also returns those that differ.</summary>
-    /// <returns>Null if the node runs an earlier release.</returns>
-    Task<ReadOnlyMemory<byte>?> TryExportChangesAsync(
-        BackupManifest backup, ulong first, ulong last, ReadOnlyMemory<byte> known, CancellationToken cancellation);
-
-    /// <summary>Returns an <see cref="ExportedHashes"/> with at most that many nodes; null if the node runs an earlier release.</summary>
-    Task<ReadOnlyMemory<byte>?> TryExportHashesAsync(
+    /// <summary>Returns an <see cref="ExportedHashes"/> with at most that many nodes.</summary>
+    Task<ReadOnlyMemory<byte>> ExportHashesAsync(
         BackupManifest backup, ulong first, ulong last, int nodes, CancellationToken cancellation);
 
-    /// <summary>Like <see cref="TryExportChangesAsync"/>, but needs no quorum, and begins with an <see cref="ExportGap"/>.</summary>
+    /// <summary>Like <see cref="ExportChangesAsync"/>, but needs no quorum, and begins with an <see cref="ExportGap"/>.</summary>
     /// <remarks>If <paramref name="isUnconfirmed"/> is true, it needs neither majorities nor the snapshot.</remarks>
-    Task<ReadOnlyMemory<byte>?> TryExportPartialAsync(
+    Task<ReadOnlyMemory<byte>> ExportPartialAsync(
         BackupManifest backup, TokenSpan range, ReadOnlyMemory<byte> known, bool isUnconfirmed, CancellationToken cancellation);
 
     /// <summary>Returns the cluster's latest restore.</summary>
@@ -115,7 +110,7 @@ internal sealed class BackupClient(KvClient client, TimeSpan timeout) : IBackupS
             var minimumToken = ulong.Parse(metadata.MinimumFencingToken, CultureInfo.InvariantCulture);
             return new ClusterMetadata(metadata.Time, ring, RingCodec.Decode(ring), minimumToken)
             {
-                Uptime = metadata.UptimeMs is { } uptime ? TimeSpan.FromMilliseconds(uptime) : null,
+                Uptime = TimeSpan.FromMilliseconds(metadata.UptimeMs ?? 0),
                 Marks = metadata.Marks ?? [],
                 SpansDataCenters = metadata.Local is not null,
                 Local = metadata.Local is { } local && (local.IsRequired || PrefersLocal) ? ScopeOf(local, metadata.Time) : null,
@@ -157,40 +152,23 @@ internal sealed class BackupClient(KvClient client, TimeSpan timeout) : IBackupS
     public Task ReleaseAsync(BackupManifest backup, CancellationToken cancellation) =>
         SendAsync(Post("release", HoldQueryOf(backup)), cancellation);
 
-    public Task<ReadOnlyMemory<byte>> ExportAsync(
+    public Task<ReadOnlyMemory<byte>> ExportChangesAsync(
         BackupManifest backup, ulong first, ulong last, ReadOnlyMemory<byte> known, CancellationToken cancellation) =>
-        SendExportAsync(Post("export", RangeQueryOf(backup, first, last)), known, cancellation);
+        SendExportAsync(Post("changes", RangeQueryOf(backup, first, last)), known, cancellation);
 
-    public Task<ReadOnlyMemory<byte>?> TryExportChangesAsync(
-        BackupManifest backup, ulong first, ulong last, ReadOnlyMemory<byte> known, CancellationToken cancellation) =>
-        TrySendExportAsync(Post("changes", RangeQueryOf(backup, first, last)), known, cancellation);
-
-    public Task<ReadOnlyMemory<byte>?> TryExportHashesAsync(
+    public Task<ReadOnlyMemory<byte>> ExportHashesAsync(
         BackupManifest backup, ulong first, ulong last, int nodes, CancellationToken cancellation) =>
-        TrySendExportAsync(Post("hashes", $"{RangeQueryOf(backup, first, last)}&nodes={nodes}"), known: default, cancellation);
+        SendExportAsync(Post("hashes", $"{RangeQueryOf(backup, first, last)}&nodes={nodes}"), known: default, cancellation);
 
-    public Task<ReadOnlyMemory<byte>?> TryExportPartialAsync(
+    public Task<ReadOnlyMemory<byte>> ExportPartialAsync(
         BackupManifest backup, TokenSpan range, ReadOnlyMemory<byte> known, bool isUnconfirmed, CancellationToken cancellation)
     {
         var query = $"{RangeQueryOf(backup, range.First, range.Last)}&unconfirmed={(isUnconfirmed ? "true" : "false")}";
-        return TrySendExportAsync(Post("partial", query), known, cancellation);
+        return SendExportAsync(Post("partial", query), known, cancellation);
     }
 
     private static string RangeQueryOf(BackupManifest backup, ulong first, ulong last) => string.Create(
         CultureInfo.InvariantCulture, $"{QueryOf(backup)}&backup={backup.Id}-{backup.StartedAt.UtcTicks}&first={first}&last={last}");
-
-    private async Task<ReadOnlyMemory<byte>?> TrySendExportAsync(
-        KvRequest request, ReadOnlyMemory<byte> known, CancellationToken cancellation)
-    {
-        try
-        {
-            return await SendExportAsync(request, known, cancellation);
-        }
-        catch (CliException e) when (e.Error == "UnknownPath")
-        {
-            return null;
-        }
-    }
 
     private async Task<ReadOnlyMemory<byte>> SendExportAsync(KvRequest request, ReadOnlyMemory<byte> known, CancellationToken cancellation)
     {
@@ -224,7 +202,7 @@ internal sealed class BackupClient(KvClient client, TimeSpan timeout) : IBackupS
         },
         cancellation);
 
-    /// <summary>Always names a snapshot, because the node would otherwise begin one. Earlier releases ignore the parameter.</summary>
+    /// <summary>The node requires a snapshot, which is 0 for none.</summary>
     private static string QueryOf(BackupManifest? backup)
     {
         if (backup is null) return "snapshot=0";

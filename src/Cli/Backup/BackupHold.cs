@@ -12,7 +12,6 @@ internal sealed class BackupHold(IBackupSource source, TimeProvider time)
     /// <summary>Returns the plan with its hold, or unchanged if the cluster cannot give it one.</summary>
     public async Task<BackupPlan> BeginAsync(BackupPlan plan, Action<string> warn, CancellationToken cancellation)
     {
-        if (!GatedFeature.DeletionHolds.IsEnabledIn(plan.Checkpoint.DecodeRing())) return plan;
         var backup = plan.Checkpoint with { HoldId = plan.Checkpoint.StartedAt.UtcTicks };
         if (await source.HoldAsync(backup, isRenewal: false, cancellation) == true) return plan with { Checkpoint = backup };
         warn("Too few nodes are up to tell Akka.Persistence journals about this backup. It may lack events that actors delete meanwhile.");

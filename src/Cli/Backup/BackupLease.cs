@@ -76,7 +76,7 @@ internal sealed class BackupLease(IBackupSource source, TimeProvider time, Actio
 
     private async Task<BackupPlan> BeginSnapshotAsync(BackupPlan plan, CancellationToken cancellation)
     {
-        // Nodes of earlier releases have no snapshots, and cannot be members of a ring with transactions.
+        // Only a cluster that has run a transaction needs a snapshot.
         if (!plan.Checkpoint.DecodeRing().Features.Contains(Protocol.NodeFeature.Transactions)) return plan;
         if (plan.Checkpoint.Local is { HasMajority: false }) return plan;
         for (var isWaiting = false; ; isWaiting = true)

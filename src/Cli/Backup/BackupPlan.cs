@@ -114,11 +114,8 @@ internal sealed record BackupPlan(BackupManifest Checkpoint, BackupParent? Paren
         return new BackupPlan(backup, parent, IsResumed: false);
     }
 
-    private static string? HashEpochAfter(BackupManifest? previous, ClusterMetadata cluster)
-    {
-        if (cluster.Uptime is null) return null;
-        return HasValidHashes(previous, cluster) ? previous!.HashEpoch : Guid.NewGuid().ToString("N");
-    }
+    private static string? HashEpochAfter(BackupManifest? previous, ClusterMetadata cluster) =>
+        HasValidHashes(previous, cluster) ? previous!.HashEpoch : Guid.NewGuid().ToString("N");
 
     /// <summary>
     /// A record's hash covers its version but not its value, and a cluster whose data directories are put back can issue a version again.

@@ -19,7 +19,7 @@ internal sealed class BackupRun
         Task CheckpointAsync(BackupManifest checkpoint, CancellationToken cancellation)
         {
             held.EnsureHeld();
-            // An earlier release would resume the checkpoint of a local backup, and commit it as a complete one.
+            // A local backup is never resumed, so it needs no checkpoint.
             return checkpoint.Local is null ? repository.WriteCheckpointAsync(checkpoint, cancellation) : Task.CompletedTask;
         }
     }

@@ -62,9 +62,7 @@ internal sealed class PartialFallback(IBackupSource source, BackupManifest backu
     private async Task<(ReadOnlyMemory<byte> Response, BackupGaps? Gaps)> SendAsync(
         TokenSpan range, ReadOnlyMemory<byte> known, bool isUnconfirmed, CancellationToken cancellation)
     {
-        var response = await source.TryExportPartialAsync(backup, range, known, isUnconfirmed, cancellation) ?? throw new CliException(
-            ExitCode.Unavailable, "Too many nodes cannot be read, and a server of an earlier release cannot take a partial backup.",
-            "Check the nodes with `akkakv status`, and run the backup again to resume it.", BackupErrors.Incomplete);
+        var response = await source.ExportPartialAsync(backup, range, known, isUnconfirmed, cancellation);
         var gaps = BackupGaps.Of(ExportGap.Read(ref response));
         if (gaps is not null) _hasGaps = true;
         return (response, gaps);

@@ -36,12 +36,6 @@ internal sealed class RangeDownload(
     /// <summary>A response ends with its partition, so the states beyond that would be sent in vain.</summary>
     private readonly int _partitionBits = 64 - BitOperations.Log2((uint)plan.Checkpoint.DecodeRing().Partitions.Length);
 
-    /// <summary>False once a node has responded that cannot export hashes.</summary>
-    private bool _hasHashes = true;
-
-    /// <summary>False once a node of an earlier release has responded.</summary>
-    private bool _hasStates = plan.Checkpoint.HashEpoch is not null;
-
     /// <summary>Requests cover aligned ranges of 2^n tokens, which match Merkle tree nodes.</summary>
     private int _widthBits = 52;
 
@@ -152,20 +146,15 @@ internal sealed class RangeDownload(
         last = await ChooseLastAsync(parent, first, last);
         var (response, gaps) = await Fallback.ExportAsync(new TokenSpan(first, last), EncodeStatesUpTo(last), cancellation);
         _gaps = BackupGaps.Union(_gaps, gaps);
-        return Append(response, first, last, hasStates: true);
+        return Append(response, first, last);
     }
 
     private async Task FindUnchangedAsync(ulong first, ulong last, CancellationToken cancellation)
     {
         var known = _known.TakeWhile(state => state.Token <= last).ToList();
         var nodes = UnchangedRange.NodesFor(known);
-        if (nodes == 0 || !_hasHashes) return;
-        if (await source.TryExportHashesAsync(plan.Checkpoint, first, last, nodes, cancellation) is not { } response)
-        {
-            _hasHashes = false;
-            return;
-        }
-
+        if (nodes == 0) return;
+        var response = await source.ExportHashesAsync(plan.Checkpoint, first, last, nodes, cancellation);
         var hashes = ExportedHashes.Read(response.Span);
         RequireWithin(hashes.Header, first, last);
         foreach (var range in UnchangedRange.Find(first, known, hashes)) _unchanged.Enqueue(range);
@@ -200,8 +189,8 @@ internal sealed class RangeDownload(
 
     private async Task<ExportedRange> ExportAsync(ulong first, ulong last, CancellationToken cancellation)
     {
-        var response = await RequestAsync(first, last, cancellation);
-        return Append(response, first, last, _hasStates);
+        var response = await source.ExportChangesAsync(plan.Checkpoint, first, last, EncodeStatesUpTo(last), cancellation);
+        return Append(response, first, last);
     }
 
     private ReadOnlyMemory<byte> EncodeStatesUpTo(ulong last)
@@ -211,38 +200,21 @@ internal sealed class RangeDownload(
         return _request.WrittenMemory;
     }
 
-    private async Task<ReadOnlyMemory<byte>> RequestAsync(ulong first, ulong last, CancellationToken cancellation)
-    {
-        if (_hasStates)
-        {
-            if (await source.TryExportChangesAsync(plan.Checkpoint, first, last, EncodeStatesUpTo(last), cancellation) is { } response)
-                return response;
-            // A segment's states must cover all of its entries. Without any, the next backup uses its index.
-            _hasStates = false;
-            _content.DiscardStates();
-        }
-
-        _request.ResetWrittenCount();
-        var known = _known.TakeWhile(state => state.Token <= last);
-        foreach (var state in known.Where(state => state.Digest != 0)) new EntryDigest(state.Token, state.Digest).WriteTo(_request);
-        return await source.ExportAsync(plan.Checkpoint, first, last, _request.WrittenMemory, cancellation);
-    }
-
     /// <summary>Appends the changed entries and states, and checks each of the two lists against the node's digest.</summary>
-    private ExportedRange Append(ReadOnlyMemory<byte> response, ulong first, ulong last, bool hasStates)
+    private ExportedRange Append(ReadOnlyMemory<byte> response, ulong first, ulong last)
     {
         var range = ExportedRange.Read(response.Span);
         RequireWithin(range, first, last);
         var entries = response[ExportedRange.Bytes..];
-        var states = hasStates ? TokenState.ReadTrailer(ref entries) : null;
+        var states = TokenState.ReadTrailer(ref entries);
         List<BackupEntry> changed = [];
         while (!entries.IsEmpty) changed.Add(BackupEntry.Read(ref entries));
 
         CheckSum(changed.Select(entry => new EntryDigest(entry.Token, entry.Digest)), first, range);
-        if (states is not null) CheckSum(states.Select(state => new EntryDigest(state.Token, state.Digest)), first, range);
+        CheckSum(states.Select(state => new EntryDigest(state.Token, state.Digest)), first, range);
         ForgetKnownUpTo(range.Last);
         foreach (var entry in changed) _content.Add(entry);
-        if (_hasStates) _content.Add(states ?? []);
+        _content.Add(states);
         return range;
     }
 

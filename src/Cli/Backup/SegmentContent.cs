@@ -24,8 +24,6 @@ internal sealed class SegmentContent
         foreach (var state in states) state.WriteTo(_states);
     }
 
-    public void DiscardStates() => _states.ResetWrittenCount();
-
     /// <summary>Returns the segment with its durable files, and begins the content of the next one.</summary>
     public async Task<BackupSegment> StoreAsync(
         BackupRepository repository, string id, BackupSegment segment, CancellationToken cancellation)

@@ -122,7 +122,7 @@ internal static class BackupCreateCommand
     }
 
     private static CliException NoLocalBackups() => new(
-        ExitCode.Failed, "--local needs a cluster with several data centers, and a server of version 0.4.0 or later.",
+        ExitCode.Failed, "--local needs a cluster with several data centers.",
         "Omit --local to take a complete backup.");
 
     /// <summary>Prints notices as they occur or, with --json, as part of the result.</summary>

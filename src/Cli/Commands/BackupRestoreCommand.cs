@@ -67,7 +67,7 @@ internal static class BackupRestoreCommand
             var latest = await RestoreApi.ReadLatestAsync(connection, timeout, isOptional: false, cancellation);
             if (backups.Count > 0) BackupChoice.RequireUnambiguous(backups, latest);
 
-            var api = new RestoreApi(connection, chain.Manifest, options, latest, timeout);
+            var api = new RestoreApi(connection, chain.Manifest, options, timeout);
             using var conflicts = new ConflictingKeys();
             var report = await new RestoreRun(chain, options, api, terminal, isJson) { Conflicts = conflicts }.RunAsync(cancellation);
             report = report with { Warnings = [.. Warnings(report, chain.Manifest, backups, latest), .. report.Warnings] };
@@ -95,8 +95,6 @@ internal static class BackupRestoreCommand
     {
         if (manifest.Keys == 0) yield return "The backup has no keys.";
         if (manifest.PartialReason is { } reason) yield return BackupSummary.PartialWarning(manifest.Id, reason);
-        if (!latest.ComparesKeys && !report.Options.Overwrite)
-            yield return "Nodes of an earlier release can replace keys that clients create during a restore.";
         foreach (var unreadable in backups.Where(backup => backup.ClusterId is null))
         {
             var problem = unreadable.Problem ?? $"Backup {unreadable.Id} is archived.";

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Globalization;
-using System.Net;
 using AkkaKv.Node;
 using AkkaKv.Protocol;
 using Spectre.Console;
@@ -75,12 +74,6 @@ internal static class CompactCommand
 
     private static CompactionResponse Parse(KvResponse response)
     {
-        if (response.Status == HttpStatusCode.NotFound)
-        {
-            throw new CliException(
-                ExitCode.Failed, $"{response.Server.Authority} does not support forced compaction.", "Upgrade the cluster first.");
-        }
-
         if (!response.IsSuccess)
             throw AdminQuery.Refusal(response);
         return AdminQuery.Read<CompactionResponse>(response) is { Members.Count: > 0 } progress
@@ -153,7 +146,6 @@ internal static class CompactCommand
             {
                 MemberCompactionInfo.Failed => member.Error?.TrimEnd('.') ?? "see its log",
                 MemberCompactionInfo.Unreachable => "it is unreachable",
-                MemberCompactionInfo.Unsupported => "it runs an older release",
                 _ => member.Run < latest ? "it restarted or missed the request" : null,
             };
             if (reason is not null)

@@ -73,10 +73,7 @@ internal static class ConfigCommand
         var response = await connection.TryEachServerAsync(KvRequest.Admin("config"), client.TimeoutOf(parsed), cancellationToken);
         if (!response.IsSuccess)
             throw AdminQuery.Refusal(response);
-        var read = AdminQuery.Read<ConfigResponse>(response);
-        // Nodes of earlier releases do not redact secrets.
-        foreach (var setting in read.Settings) setting.Value = SecretText.OfSetting(setting.Key, setting.Value);
-        return read;
+        return AdminQuery.Read<ConfigResponse>(response);
     }
 
     private static void WriteJson(Terminal terminal, ConfigResponse response, List<SettingInfo> settings) => terminal.WriteJsonLine(

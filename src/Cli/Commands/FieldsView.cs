@@ -4,7 +4,7 @@ using Spectre.Console;
 
 namespace AkkaKv.Cli;
 
-/// <summary>Prints whichever fields a node sent, so the output is complete for both older and newer releases.</summary>
+/// <summary>Prints whichever fields a node sent, so the output is complete whichever release the node runs.</summary>
 internal static class FieldsView
 {
     /// <summary>Omits nested objects, which need a view of their own.</summary>

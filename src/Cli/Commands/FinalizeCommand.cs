@@ -1,6 +1,6 @@
 using System.CommandLine;
-using System.Net;
 using AkkaKv.Node;
+using AkkaKv.Protocol;
 
 namespace AkkaKv.Cli;
 
@@ -14,24 +14,35 @@ internal static class FinalizeCommand
     {
         var command = new Command(
             "finalize", "Finalize an upgrade. This enables the features that earlier releases cannot read, and rules out a rollback.");
+        var without = new Option<string[]>("--without")
+        {
+            Description = "Finalize a held cluster without a member that is lost for good; repeatable",
+            HelpName = "NAME",
+        };
+        command.Add(without);
         var client = new ClientOptions(command, Timeout, "How long to wait for the server");
         command.SetAction(async (parsed, cancellationToken) =>
         {
             using var connection = client.Connect(parsed, terminal);
-            var request = new KvRequest { Method = HttpMethod.Post, Target = "/cluster/finalize", AttemptLimit = Timeout };
+            var target = TargetOf(parsed.GetValue(without) ?? []);
+            var request = new KvRequest { Method = HttpMethod.Post, Target = target, AttemptLimit = Timeout };
             var response = await connection.TryEachServerAsync(request, client.TimeoutOf(parsed), cancellationToken);
-            if (response.Status == HttpStatusCode.NotFound) throw EarlierRelease(response);
             if (!response.IsSuccess) throw AdminQuery.Refusal(response);
-            var version = AdminQuery.Read<UpgradeStatus>(response).FinalizedVersion;
+            var upgrade = AdminQuery.Read<UpgradeStatus>(response);
             // A node that is not upgraded yet reports that the upgrade to its own version is finalized.
-            if (!Version.TryParse(version, out var finalized) || finalized < Version.Parse(UpgradeLevel.Latest.Version))
+            var current = Version.Parse(ClusterVersions.NameOf(ClusterVersions.Current));
+            if (!Version.TryParse(upgrade.Version, out var nodeVersion) || nodeVersion < current)
                 throw EarlierRelease(response);
             client.Show(parsed, terminal, response, _ => terminal.WriteLine(
-                $"The upgrade to version {version} is finalized. Earlier releases can no longer run in this cluster."));
+                $"The upgrade to version {upgrade.FinalizedVersion} is finalized. Earlier releases can no longer run in this cluster."));
             return (int)ExitCode.Success;
         });
         return command;
     }
+
+    private static string TargetOf(string[] lostMembers) => lostMembers.Length == 0
+        ? "/cluster/finalize"
+        : "/cluster/finalize?" + string.Join('&', lostMembers.Select(name => $"without={Uri.EscapeDataString(name)}"));
 
     private static CliException EarlierRelease(KvResponse response) => new(
         ExitCode.Failed, $"Cannot finalize the upgrade: the node at {response.Server.Authority} runs an earlier release.",

@@ -42,7 +42,7 @@ internal sealed class MoveWait(Func<CancellationToken, Task<KvResponse>> query, 
         while (true)
         {
             var (response, outage) = await PollAsync(cancellationToken);
-            if (response is not null && Accept(response) is { } moves && AreFinished(moves)) return response;
+            if (response is not null && Accept(response) is { Progress.IsFinished: true }) return response;
             var isLate = time.GetElapsedTime(started) >= Timeout;
             if (outage is not null) ThrowIfUnreachable(outage, isLate);
             if (isLate) throw TimedOut(Describe(outage));
@@ -50,10 +50,6 @@ internal sealed class MoveWait(Func<CancellationToken, Task<KvResponse>> query, 
             await Task.Delay(PollInterval, time, cancellationToken);
         }
     }
-
-    /// <summary>Releases before 0.5.0 do not report the end, so it follows from their counts.</summary>
-    private static bool AreFinished(MovesResponse moves) => moves.Progress?.IsFinished
-        ?? moves is { Pending: 0, Moved: 0, PartitionsWanted: null, HoldsOnlyItsOwn: true, Progress: null or { ToHandOff: 0 } };
 
     /// <summary>Returns either a successful response, or a failure that may be temporary.</summary>
     private async Task<(KvResponse? Response, CliException? Outage)> PollAsync(CancellationToken cancellationToken)

@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Globalization;
 using System.Net;
 using AkkaKv.Node;
-using AkkaKv.Protocol;
 using Spectre.Console;
 
 namespace AkkaKv.Cli;
@@ -67,9 +66,9 @@ internal static class StatusCommand
             console.MarkupLineInterpolated(
                 $"{status.Replicas} replicas of each key; W={status.WriteQuorum}, R={status.ReadQuorum} by default");
             // If no further failure can be tolerated, a finding reports it. During an outage, the tolerance would contradict the verdict.
-            if (status.AllFindings is null || status is { FailuresSurvivable: > 0, Health: not { Level: HealthInfo.Critical } })
+            if (status is { FailuresSurvivable: > 0, Health: not { Level: HealthInfo.Critical } })
                 console.MarkupLine(Survivable(status));
-            foreach (var finding in status.AllFindings ?? [.. (status.Findings ?? []).Select(text => new FindingInfo { What = text })])
+            foreach (var finding in status.AllFindings ?? [])
                 Print(finding, console);
             foreach (var warning in status.Warnings ?? [])
                 Print(warning, console);
@@ -105,8 +104,6 @@ internal static class StatusCommand
 
         if (status.Members.Count > 0)
             console.Write(table);
-        foreach (var member in status.Members.Where(member => status.AllFindings is null && member.State is "suspected" or "down"))
-            console.MarkupLine(Markup.Escape(Unreachability(member)));
         console.MarkupLineInterpolated($"[dim]* responding node ({server.Authority}); {status.Node} is {status.State}[/]");
     }
 
@@ -165,9 +162,6 @@ internal static class StatusCommand
 
             if (space.PurgeBlockedBy is { } blocker)
                 yield return $"[yellow]Purges are blocked:[/] {Markup.Escape(blocker)}";
-            var reason = Markup.Escape(space.ReadOnlyBecause ?? "see its log");
-            if (space.ReadOnlyStores > 0 && status.AllFindings is null)
-                yield return $"[red]{space.ReadOnlyStores} of its stores are read-only:[/] {reason}";
             if (space.StalledStores > 0)
                 yield return $"[yellow]{space.StalledStores} of its stores are stalling writes[/] until compaction catches up";
         }
@@ -201,7 +195,7 @@ internal static class StatusCommand
     {
         if (moving is { Pending: 0, Moved: 0, ToHandOff: 0 })
             return "No partitions are moving";
-        // Earlier releases report only the partitions that are still moving.
+        // A restart resets the completed counts, but not those of the partitions that are still moving.
         var received = Math.Max(moving.CompletedPartitions ?? 0, moving.Pulled);
         var bytes = Math.Max(moving.CompletedBytes + moving.PartialBytes ?? 0, moving.PulledBytes);
         var here = moving.Arriving > 0
@@ -224,24 +218,13 @@ internal static class StatusCommand
         _ => $"[red]{Markup.Escape(state)}[/]",
     };
 
-    /// <summary>Explains since when a member is suspected or down, which nodes report it, and what the responding node observed.</summary>
-    private static string Unreachability(MemberInfo member)
-    {
-        var since = member.Since is { } time ? $" since {Utc(time)}" : "";
-        var witnesses = member.Witnesses is { Count: > 0 } names ? $" (reported by {Phrases.List(names)})" : "";
-        var reason = string.IsNullOrEmpty(member.Reason) ? "" : $": {member.Reason}";
-        return $"{member.Name} is {member.State}{since}{witnesses}{reason}";
-    }
-
     /// <summary>Strips the common prefix from <c>akka.tcp://akkakv@127.0.0.1:4053</c>, so the table fits in 80 columns.</summary>
     private static string HostAndPort(string address) => address.Length == 0 ? "-" : address[(address.LastIndexOf('@') + 1)..];
 
     private static string Survivable(ClusterStatus status) => status.FailuresSurvivable switch
     {
-        null => "[yellow]Fault tolerance is not known yet.[/]",
         _ when status.PartitionsWithoutWriteQuorum is > 0 and var count =>
             $"[red]{count} partitions have too few writable owners[/] for the default write quorum.",
-        0 => "[yellow]Another node failure would leave some keys without a quorum of owners.[/]",
         1 => $"[green]1 more node can fail[/] without making {AvailableKeys(status)} unavailable.",
         var count => $"[green]{count} more nodes can fail[/] without making {AvailableKeys(status)} unavailable.",
     };

@@ -65,7 +65,7 @@ internal static class TopCommand
         }
     }
 
-    /// <summary>Returns null if the node runs an earlier release.</summary>
+    /// <summary>Returns null if the request is rejected, so that the status is still shown.</summary>
     private static async Task<ClientsResponse?> GetClientsAsync(KvClient connection, TimeSpan limit, CancellationToken stop)
     {
         var response = await connection.TryEachServerAsync(KvRequest.Admin("clients"), limit, stop);

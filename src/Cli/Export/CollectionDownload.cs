@@ -104,8 +104,7 @@ internal sealed class CollectionDownload(
             Check(page);
             foreach (var element in PartsOf(page).SelectMany(part => part.Elements))
             {
-                // Nodes of earlier releases send no sequence number.
-                var sequence = element.Length < 3 ? 0 : Decode(page, () => ulong.Parse(element[2].Span, CultureInfo.InvariantCulture));
+                var sequence = Decode(page, () => ulong.Parse(element[2].Span, CultureInfo.InvariantCulture));
                 fields.Add((sequence, spool.Add([[.. element.Take(2)]])));
             }
         }
@@ -137,8 +136,8 @@ internal sealed class CollectionDownload(
         {
             var response = await send(KvRequest.ReadLeaves(key, CollectionDelta.EncodeChecksums(leaves.Keys)), cancellation);
             if (IsDeleted(response)) return [];
-            // The node is of an earlier release, or the checksums exceed its limit.
-            if (response.Status is HttpStatusCode.MethodNotAllowed or HttpStatusCode.RequestEntityTooLarge) break;
+            // The checksums exceed the node's limit.
+            if (response.Status is HttpStatusCode.RequestEntityTooLarge) break;
             Check(response);
             var delta = Decode(response, () => CollectionDelta.Decode(response.Body));
             foreach (var leaf in delta.Leaves) leaves[leaf.Checksum] = spool.Add(leaf.Elements);

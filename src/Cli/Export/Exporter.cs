@@ -9,8 +9,8 @@ namespace AkkaKv.Cli;
 /// server.
 /// </summary>
 /// <remarks>
-/// The key indexes can become unavailable in the middle of a listing, for example during a rolling upgrade. The listing then continues as a
-/// scan that skips the keys up to the last one returned, so every key still appears once.
+/// The key indexes can become unavailable in the middle of a listing. The listing then continues as a scan that skips the keys up to the
+/// last one returned, so every key still appears once.
 /// </remarks>
 internal sealed class Exporter
 {
@@ -43,14 +43,10 @@ internal sealed class Exporter
     /// <exception cref="CliException">The prefix is too long, or a page could not be read.</exception>
     public async IAsyncEnumerable<KvRow> ReadAllAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var prefix = Encoding.UTF8.GetBytes(Query.Prefix);
-        if (prefix.Length > KeyArgument.LimitBytes)
+        if (Encoding.UTF8.GetByteCount(Query.Prefix) > KeyArgument.LimitBytes)
             throw CliException.Usage($"The prefix exceeds the maximum key length of {KeyArgument.LimitBytes:N0} bytes.");
         await foreach (var row in ReadRowsAsync(cancellationToken))
         {
-            // Nodes of earlier releases include reserved keys and may ignore the prefix.
-            if (ReservedKeys.IsInternal(row.Key) || !row.Key.AsSpan().StartsWith(prefix))
-                continue;
             if (SkipsLeases && row.Versions is [{ ContentType: Acquire.ListedContentType }])
                 SkippedLeases++;
             else
@@ -63,7 +59,7 @@ internal sealed class Exporter
         byte[] last = [];
         for (string? cursor = null; Order != ListingOrder.Token;)
         {
-            var response = await ReadIndexedPageAsync(cursor, cancellationToken);
+            var response = await _client.SendAsync(KvRequest.Page(_pageRows, cursor, Query, inKeyOrder: true), _timeout, cancellationToken);
             if (response.WhyUnordered() is { } reason)
             {
                 if (Order == ListingOrder.Key || Query.NeedsIndex)
@@ -89,17 +85,6 @@ internal sealed class Exporter
             rest = rest.OrderBy(row => row.Key, Comparer<byte[]>.Create((left, right) => left.AsSpan().SequenceCompareTo(right)));
         await foreach (var row in rest.WithCancellation(cancellationToken))
             yield return row;
-    }
-
-    /// <summary>Requests a page in key order. During a rolling upgrade, only some of the servers can provide one.</summary>
-    private async Task<KvResponse> ReadIndexedPageAsync(string? cursor, CancellationToken cancellationToken)
-    {
-        for (var attempt = 1; ; attempt++)
-        {
-            var response = await _client.SendAsync(KvRequest.Page(_pageRows, cursor, Query, inKeyOrder: true), _timeout, cancellationToken);
-            if (attempt >= _client.ServerCount || response.WhyUnordered() is null)
-                return response;
-        }
     }
 
     private async IAsyncEnumerable<KvRow> ScanAsync([EnumeratorCancellation] CancellationToken cancellationToken)

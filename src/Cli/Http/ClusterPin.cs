@@ -8,6 +8,7 @@ namespace AkkaKv.Cli;
 /// <remarks>
 /// The cluster is the one that the user named, or else that of most servers, or else that of the first response. Every request names it,
 /// so that a node of another cluster executes nothing. Such a node counts as unreachable, unless no other server is left.
+/// Since 0.5.0, a node that has a ring also names its cluster in each response. This is how earlier releases are detected.
 /// </remarks>
 /// <param name="servers">All servers, in the user's order.</param>
 /// <param name="expected">The cluster that the user named; null for none.</param>
@@ -25,6 +26,7 @@ internal sealed class ClusterPin(IReadOnlyList<Uri> servers, Guid? expected)
 
     private readonly Lock _gate = new();
     private readonly ConcurrentDictionary<Uri, Guid> _clusters = new();
+    private readonly ConcurrentDictionary<Uri, bool> _unsupported = new();
     private readonly bool _isNamed = expected is not null;
     private Task? _survey;
     private Guid? _pinned = expected;
@@ -44,11 +46,17 @@ internal sealed class ClusterPin(IReadOnlyList<Uri> servers, Guid? expected)
         if (_isAmbiguous && request.Method != HttpMethod.Get)
             throw new CliException(ExitCode.Failed, $"The servers belong to different clusters: {Describe()}.", NextStep, "WrongCluster");
 
-        // A node of an earlier release would not check the header.
+        if (_unsupported.ContainsKey(server)) throw UnsupportedRelease(server, mayHaveChanged: false);
         ThrowIfForeign(server);
         request.Headers.Remove(Header);
         request.Headers.Add(Header, Pin(null)?.ToString() ?? AnyCluster);
         var response = await send(request, cancellationToken);
+        if (await IsUnsupportedAsync(server, response, send, cancellationToken))
+        {
+            response.Dispose();
+            throw UnsupportedRelease(server, mayHaveChanged: request.Method != HttpMethod.Get);
+        }
+
         if (!response.Headers.TryGetValues(Header, out var ids) || !Guid.TryParse(ids.First(), out var clusterId))
             return response;
         if (Pin(clusterId) == clusterId || response.StatusCode != HttpStatusCode.MisdirectedRequest) return response;
@@ -56,6 +64,21 @@ internal sealed class ClusterPin(IReadOnlyList<Uri> servers, Guid? expected)
         _clusters[server] = clusterId;
         throw FailureAt(server, clusterId);
     }
+
+    /// <summary>The header is also missing if a proxy responds or the node has no ring, so a second request decides.</summary>
+    private async Task<bool> IsUnsupportedAsync(Uri server, HttpResponseMessage response, Send send, CancellationToken cancellationToken)
+    {
+        if (response.Headers.Contains(Header) || response.StatusCode >= HttpStatusCode.InternalServerError) return false;
+        if (!_clusters.ContainsKey(server)) await AskAsync(server, send, cancellationToken);
+        return _unsupported.ContainsKey(server);
+    }
+
+    private static CliException UnsupportedRelease(Uri server, bool mayHaveChanged) => new(
+        ExitCode.Failed,
+        $"{server.Authority} runs a release before 0.5.0, which this version of akkakv does not support."
+        + (mayHaveChanged ? " The node may have executed the request." : ""),
+        $"Upgrade the cluster, or use the akkakv of its release. If the node is newer, make its proxy forward the header {Header}.",
+        "UnsupportedRelease");
 
     /// <summary>Returns the command's cluster, which becomes the given one if there is none yet.</summary>
     private Guid? Pin(Guid? clusterId)
@@ -107,7 +130,9 @@ internal sealed class ClusterPin(IReadOnlyList<Uri> servers, Guid? expected)
             using var response = await send(request, cancellationToken);
             if (!response.IsSuccessStatusCode) return;
             using var json = JsonDocument.Parse(await response.Content.ReadAsByteArrayAsync(cancellationToken));
-            _clusters[server] = json.RootElement.GetProperty("clusterId").GetGuid();
+            var clusterId = json.RootElement.GetProperty("clusterId").GetGuid();
+            if (!response.Headers.Contains(Header)) _unsupported[server] = true;
+            _clusters[server] = clusterId;
         }
         catch (Exception error) when (error is HttpRequestException or IOException or OperationCanceledException or JsonException
             or KeyNotFoundException or InvalidOperationException or FormatException)

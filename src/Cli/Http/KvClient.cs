@@ -58,8 +58,6 @@ internal sealed class KvClient : IDisposable
         _slowHttp = new(() => CreateHttp(Timeout.InfiniteTimeSpan));
     }
 
-    public int ServerCount => _servers.Count;
-
     private static string NoConnection =>
         string.Create(CultureInfo.InvariantCulture, $"no connection within {ConnectLimit.TotalSeconds} s");
 

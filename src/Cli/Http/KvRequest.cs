@@ -55,7 +55,7 @@ internal sealed record KvRequest
     /// </summary>
     public KvRequest Restamped(ulong above) => this with { WriteId = WriteIds.NextStamp(above) };
 
-    /// <summary>Gives a put with a TTL an exact expiration time. Nodes of earlier releases ignore it and use the TTL.</summary>
+    /// <summary>Gives a put with a TTL an exact expiration time.</summary>
     public KvRequest ExpiringAt(DateTimeOffset time) =>
         this with { Headers = [.. Headers, (HeaderNames.Expiry, time.ToUnixTimeMilliseconds().ToString(CultureInfo.InvariantCulture))] };
 
@@ -160,7 +160,7 @@ internal sealed record KvRequest
         Headers = context is null ? [] : [(HeaderNames.Context, context)],
     };
 
-    /// <summary>Requests a page of keys. Older nodes reject unknown parameters, so each is sent only when needed.</summary>
+    /// <summary>Requests a page of keys.</summary>
     public static KvRequest Page(int limit, string? cursor, KeyQuery? query = null, bool inKeyOrder = false) => new()
     {
         Method = HttpMethod.Get,

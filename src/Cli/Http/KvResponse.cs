@@ -50,15 +50,7 @@ internal sealed record KvResponse
     public bool IsNodeError => ReadError() is not null;
 
     /// <summary>True if the node has rejected the request because its token is missing, wrong or read-only.</summary>
-    public bool NeedsToken => ReadError() switch
-    {
-        { NeedsToken: { } needsToken } => needsToken,
-        // Older releases do not send that field.
-        { Error: nameof(Protocol.Unauthorized) or nameof(Protocol.Forbidden) } error =>
-            error.Message.Contains("token", StringComparison.Ordinal)
-            && !error.Message.Contains(UserLogin.UserVariable, StringComparison.Ordinal),
-        _ => false,
-    };
+    public bool NeedsToken => ReadError()?.NeedsToken == true;
 
     public bool IsSuccess => (int)Status is >= 200 and < 300;
 
@@ -93,22 +85,14 @@ internal sealed record KvResponse
         _ => IsWorthRetrying ? AttemptOutcome.Unknown : AttemptOutcome.NotApplied,
     };
 
-    /// <summary>For <c>StaleWrite</c>, the stamp that the next write ID must exceed, or 0 from an older node; otherwise null.</summary>
-    public ulong? StampToExceed() => ReadError() is not { Error: "StaleWrite" } error ? null
-        : ulong.TryParse(error.Stamp, CultureInfo.InvariantCulture, out var stamp) ? stamp
-        : 0;
+    /// <summary>For <c>StaleWrite</c>, the stamp that the next write ID must exceed; otherwise null.</summary>
+    public ulong? StampToExceed() =>
+        ReadError() is { Error: "StaleWrite" } error && ulong.TryParse(error.Stamp, CultureInfo.InvariantCulture, out var stamp)
+            ? stamp
+            : null;
 
     /// <summary>Why the node cannot list keys in order or query an index; null if this response has another meaning.</summary>
-    public string? WhyUnordered() => IsSuccess ? null : ReadError() switch
-    {
-        { Error: nameof(Protocol.IndexNotReady) } error => error.Message,
-        // Older releases reject the first parameter that they do not know.
-        { Error: nameof(Protocol.BadRequest) } error when error.Message.Contains("parameter 'order'", StringComparison.Ordinal) =>
-            new Protocol.IndexNotReady($"{Server.Authority} runs an older release").Message,
-        { Error: nameof(Protocol.BadRequest) } error when error.Message.Contains("parameter 'index'", StringComparison.Ordinal) =>
-            $"{Server.Authority} runs an older release, which has no indexes. Upgrade every node.",
-        _ => null,
-    };
+    public string? WhyUnordered() => !IsSuccess && ReadError() is { Error: nameof(Protocol.IndexNotReady) } error ? error.Message : null;
 
     /// <summary>Writes the values that a program needs for a conditional write.</summary>
     public void WriteTokens(Utf8JsonWriter writer)

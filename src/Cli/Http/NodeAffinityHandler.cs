@@ -5,8 +5,7 @@ namespace AkkaKv.Cli;
 /// <summary>Steers the steps of a ring change to the same node when the server address is a load balancer.</summary>
 /// <remarks>
 /// Staged changes live on the node that received them, and each step is a separate run of the CLI. All runs therefore choose by the same
-/// rule: of the nodes behind the address, the one whose name sorts first. Any other node executes nothing and reports its
-/// name; older nodes ignore the header.
+/// rule: of the nodes behind the address, the one whose name sorts first. Any other node executes nothing and reports its name.
 /// </remarks>
 internal sealed class NodeAffinityHandler(HttpMessageHandler inner) : DelegatingHandler(inner)
 {

@@ -28,7 +28,7 @@ internal sealed class JournalConnection
 
     /// <summary>True if an operation failed because the user lacks rights, or the cluster lacks what the tools need.</summary>
     public static bool IsUnsupported(CliException failure) =>
-        failure.Error is nameof(Forbidden) or nameof(Unauthorized) or nameof(IndexNotReady) or "UnknownPath";
+        failure.Error is nameof(Forbidden) or nameof(Unauthorized) or nameof(IndexNotReady);
 
     public async Task<JournalResults> RepairAsync(IReadOnlyList<string> journals, RepairScope scope, CancellationToken cancellation)
     {

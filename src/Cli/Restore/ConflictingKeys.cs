@@ -16,7 +16,7 @@ internal sealed class ConflictingKeys : IDisposable
     public RestoreChunkResponse Add(RestoreChunkResponse chunk)
     {
         if (chunk.Conflicts64 is { } keys) Add(keys);
-        // A node of an earlier release names one key.
+        // A 0.5.0 node names only one key.
         else if (chunk.Conflicts > (chunk.Undecided64?.Count ?? 0))
             Add([Convert.ToBase64String(Encoding.UTF8.GetBytes(chunk.ConflictingKey ?? ""))]);
         return chunk;

@@ -4,17 +4,11 @@ using AkkaKv.Node;
 namespace AkkaKv.Cli;
 
 /// <summary>The steps of one restore, under <c>/cluster/restore</c>. All can be repeated, so each is retried on any server.</summary>
-/// <remarks>
-/// A node of an earlier release resumes an unfinished restore of the same backup, and then skips keys that were deleted in between and
-/// overwrites those that were written. If a node offers that, the backup is requested under an alias, which makes it start a new restore.
-/// </remarks>
 /// <param name="client">The connection.</param>
 /// <param name="manifest">The backup.</param>
 /// <param name="options">What to restore.</param>
-/// <param name="latest">The cluster's latest restore.</param>
 /// <param name="timeout">How long each request is retried.</param>
-internal sealed class RestoreApi(
-    KvClient client, BackupManifest manifest, RestoreOptions options, RestoreResponse latest, TimeSpan timeout)
+internal sealed class RestoreApi(KvClient client, BackupManifest manifest, RestoreOptions options, TimeSpan timeout)
 {
     public const string NotEmptyError = "NotEmpty";
     public const string RefusedError = "RestoreRefused";
@@ -28,23 +22,12 @@ internal sealed class RestoreApi(
 
     private static readonly KvRequest LatestRestore = new() { Method = HttpMethod.Get, Target = "/cluster/restore" };
 
-    private string _backupName = manifest.Id;
-
     public string BackupId => manifest.Id;
 
     /// <summary>How long each request is retried.</summary>
     public TimeSpan Timeout => timeout;
 
-    /// <summary>How the operator can proceed after <see cref="NotEmptyError"/>.</summary>
-    public string NotEmptyAdvice => latest.ComparesKeys
-        ? "Add --missing-only to restore only the missing keys, or --overwrite to replace the keys that are in the backup."
-        : "Upgrade all nodes, delete the keys, or add --overwrite to replace the keys that are in the backup.";
-
     public static CliException NotEmpty(string message, string? advice = null) => new(ExitCode.Failed, message, advice, NotEmptyError);
-
-    public static CliException NoWorkers() => new(
-        ExitCode.Failed, "Workers cannot share a restore, because a node runs an earlier release.", "Upgrade all nodes, or omit --worker.",
-        RefusedError);
 
     public static Task<RestoreResponse> ReadLatestAsync(
         KvClient client, TimeSpan timeout, bool isOptional, CancellationToken cancellation) =>
@@ -60,7 +43,7 @@ internal sealed class RestoreApi(
 
     /// <summary>Fails if the restore cannot begin.</summary>
     public Task<RestoreResponse> CheckAsync(CancellationToken cancellation) =>
-        WithoutResumingAsync(() => SendBrieflyAsync(client, Post("check", Body()), timeout, cancellation));
+        SendBrieflyAsync(client, Post("check", Body()), timeout, cancellation);
 
     public Task<RestoreChunkResponse> CompareAsync(ReadOnlyMemory<byte> entries, CancellationToken cancellation) =>
         SendAsync<RestoreChunkResponse>(
@@ -69,29 +52,16 @@ internal sealed class RestoreApi(
     public Task<RestoreDigestResponse> DigestAsync(string key64, long position, CancellationToken cancellation) =>
         SendAsync<RestoreDigestResponse>(Post($"digest?key64={Uri.EscapeDataString(key64)}&position={Text(position)}", null), cancellation);
 
-    /// <summary>Returns null if the node runs an earlier release.</summary>
-    public async Task<RestoreConfirmResponse?> TryConfirmAsync(string run, ReadOnlyMemory<byte> states, CancellationToken cancellation)
-    {
-        try
-        {
-            return await SendAsync<RestoreConfirmResponse>(Post($"confirm?run={run}", states, Binary), cancellation);
-        }
-        catch (CliException e) when (e.Error == "UnknownPath")
-        {
-            return null;
-        }
-    }
+    public Task<RestoreConfirmResponse> ConfirmAsync(string run, ReadOnlyMemory<byte> states, CancellationToken cancellation) =>
+        SendAsync<RestoreConfirmResponse>(Post($"confirm?run={run}", states, Binary), cancellation);
 
     /// <summary>Returns the ID of a new restore.</summary>
     public async Task<long> BeginAsync(CancellationToken cancellation) =>
-        (await WithoutResumingAsync(() => SendAsync<RestoreResponse>(Post("begin", Body()), cancellation))).Id!.Value;
+        (await SendAsync<RestoreResponse>(Post("begin", Body()), cancellation)).Id!.Value;
 
     /// <summary>Joins the running restore as a worker, or begins one.</summary>
-    public async Task<RestoreResponse> JoinAsync(RestoreWorkerBody worker, CancellationToken cancellation)
-    {
-        var joined = await SendAsync<RestoreResponse>(Post("begin", Body(worker)), cancellation);
-        return joined.Workers is null ? throw NoWorkers() : joined;
-    }
+    public Task<RestoreResponse> JoinAsync(RestoreWorkerBody worker, CancellationToken cancellation) =>
+        SendAsync<RestoreResponse>(Post("begin", Body(worker)), cancellation);
 
     public Task<RestoreResponse> ReportAsync(long id, RestoreWorkerInfo progress, CancellationToken cancellation) =>
         SendAsync<RestoreResponse>(Post($"report?id={Text(id)}", ApiJson.Serialize(progress)), cancellation);
@@ -105,26 +75,9 @@ internal sealed class RestoreApi(
     public Task<RestoreResponse> FinishAsync(long id, CancellationToken cancellation) =>
         SendAsync<RestoreResponse>(Post($"finish?id={Text(id)}", Body()), cancellation);
 
-    private async Task<RestoreResponse> WithoutResumingAsync(Func<Task<RestoreResponse>> step)
-    {
-        var response = await step();
-        if (UnfinishedRestore.Of(latest) is not { } unfinished || response.Id != unfinished.Id || response.IsRepeat is not null)
-            return response;
-        _backupName = unfinished.AliasOf(manifest.Id);
-        try
-        {
-            return await step();
-        }
-        catch (CliException e) when (e.Error == NotEmptyError)
-        {
-            throw NotEmpty(
-                "The restore was interrupted, and a node of an earlier release cannot tell whether clients have written keys since.");
-        }
-    }
-
     private byte[] Body(RestoreWorkerBody? worker = null) => ApiJson.Serialize(new RestoreBody
     {
-        BackupId = _backupName,
+        BackupId = manifest.Id,
         TakenAt = manifest.StartedAt,
         Ring64 = Convert.ToBase64String(manifest.Ring),
         HighestRevision = long.CreateSaturating(manifest.HighestRevision),

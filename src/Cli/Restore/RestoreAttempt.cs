@@ -37,9 +37,9 @@ internal sealed class RestoreAttempt(
         if (!options.IsDryRun && restore.Parts is [_, ..] parts) await FindStoredAsync(parts, cancellation);
         // The node would reject a conflict anyway, but only after it has stored the chunks before it.
         if (options.IsDryRun || (report.IsRepeat && options.RejectsConflicts))
-            report = await CompareAsync(report, canCompare: restore.IsRepeat is not null, cancellation);
+            report = await CompareAsync(report, cancellation);
         if (!options.IsDryRun) report = await LoadAsync(report, cancellation);
-        if (_journals.HasSparedKeys && restore.IsRepeat is not null) report = await CompareSparedLogsAsync(report, cancellation);
+        if (_journals.HasSparedKeys) report = await CompareSparedLogsAsync(report, cancellation);
         return _journals.Describe(report);
     }
 
@@ -49,10 +49,10 @@ internal sealed class RestoreAttempt(
         _stored.FindAsync(parts, cancellation),
         () => (_stored.Progress, $"{RestoreReport.Keys(_stored.Confirmed)} already restored"));
 
-    private async Task<RestoreReport> CompareAsync(RestoreReport report, bool canCompare, CancellationToken cancellation)
+    private async Task<RestoreReport> CompareAsync(RestoreReport report, CancellationToken cancellation)
     {
         Conflicts.Clear();
-        var upload = new RestoreUpload(chain, options, canCompare ? CompareChunkAsync : CountAsync, (_, _) => Task.CompletedTask)
+        var upload = new RestoreUpload(chain, options, CompareChunkAsync, (_, _) => Task.CompletedTask)
         {
             Selects = entry => options.Selects(entry) && (!options.IsDryRun || _journals.Admits(entry)) && !_stored.Contains(entry),
         };
@@ -67,9 +67,7 @@ internal sealed class RestoreAttempt(
                 + $"'{totals.ConflictingKey}'. Nothing more was restored.");
         }
 
-        return canCompare
-            ? report with { Totals = options.SkipExisting ? totals.WithoutExisting() : totals }
-            : report with { Totals = totals, Warnings = ["The node runs an earlier release, so the keys were counted but not compared."] };
+        return report with { Totals = options.SkipExisting ? totals.WithoutExisting() : totals };
     }
 
     /// <summary>An actor that has started over after a deletion has an intact log, but other events than the backup.</summary>
@@ -94,13 +92,6 @@ internal sealed class RestoreAttempt(
         var decided = await new CollectionComparer(chain, api).DecideAsync(totals, cancellation);
         Conflicts.Add(totals.Undecided.Except(decided.EqualCollections));
         return decided;
-    }
-
-    private Task<RestoreChunkResponse> CountAsync(ReadOnlyMemory<byte> entries, CancellationToken cancellation)
-    {
-        var keys = 0;
-        while (!entries.IsEmpty) keys += BackupEntry.Read(ref entries).Rows.Count(row => row.Key.Span.StartsWith(options.Prefix));
-        return Task.FromResult(new RestoreChunkResponse { Keys = keys });
     }
 
     private async Task<RestoreReport> LoadAsync(RestoreReport report, CancellationToken cancellation)

@@ -23,17 +23,17 @@ internal sealed class RestoreRun(BackupChain chain, RestoreOptions options, Rest
         }
         catch (CliException e) when (e.Error == RestoreApi.NotEmptyError)
         {
-            throw RestoreApi.NotEmpty(e.Message, api.NotEmptyAdvice);
+            throw RestoreApi.NotEmpty(
+                e.Message,
+                "Add --missing-only to restore only the missing keys, or --overwrite to replace the keys that are in the backup.");
         }
     }
 
     private async Task<RestoreReport> RunStepsAsync(CancellationToken cancellation)
     {
         var check = await api.CheckAsync(cancellation);
-        if (options.Worker is not null && !check.SupportsWorkers) throw RestoreApi.NoWorkers();
         var started = terminal.Time.GetTimestamp();
         await VerifyAsync(cancellation);
-        if (chain.MayHaveCollections && !check.RestoresCollections) await RejectCollectionsAsync(cancellation);
         if (options is { Worker: not null, SkipExisting: true }) await RejectJournalsAsync(cancellation);
         var weakened = new WeakenedKeys(chain.Manifest.DecodeRing().ConflictRules, check.Rules, options.Prefix);
         if (chain.MayHaveCollections && weakened.Prefixes.Count > 0) await RejectOrdinaryCollectionsAsync(weakened, cancellation);
@@ -69,15 +69,6 @@ internal sealed class RestoreRun(BackupChain chain, RestoreOptions options, Rest
             $"Backup {chain.Manifest.Id} has no keys that begin with '{Encoding.UTF8.GetString(options.Prefix)}', so nothing was restored.",
             "Prefixes are case-sensitive and do not support wildcards. To use an earlier backup, add --id.",
             "NoMatchingKeys");
-    }
-
-    private async Task RejectCollectionsAsync(CancellationToken cancellation)
-    {
-        var entries = chain.ReadAsync(0, ulong.MaxValue, cancellation).Where(options.Selects);
-        if (!await entries.AnyAsync(CollectionSelector.HasHead, cancellation)) return;
-        throw new CliException(
-            ExitCode.Failed, "The backup has Redis collections, which not every node can store, so nothing was restored.",
-            "Upgrade all nodes, with akkakv.transactions on.", RestoreApi.RefusedError);
     }
 
     /// <summary>The keys of a log lie in all shares, and the workers could disagree on whether the cluster's log is intact.</summary>

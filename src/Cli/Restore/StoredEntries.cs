@@ -100,7 +100,7 @@ internal sealed class StoredEntries(BackupChain chain, RestoreOptions options, R
     {
         var states = new ArrayBufferWriter<byte>(batch.Count * TokenState.Bytes);
         foreach (var candidate in batch) candidate.State.WriteTo(states);
-        if (await api.TryConfirmAsync(_run, states.WrittenMemory, cancellation) is not { } response) return false;
+        var response = await api.ConfirmAsync(_run, states.WrittenMemory, cancellation);
         var bits = new BitArray(Convert.FromBase64String(response.Confirmed64));
         foreach (var (index, candidate) in batch.Index())
         {

@@ -35,7 +35,7 @@ internal static class TopScreen
         var lines = new List<IRenderable> { new Markup(Heading(status)), Nodes(shown, hasDataCenters) };
         if (members.Count > shown.Count) lines.Add(Line($"and {members.Count - shown.Count:N0} more nodes, all of them up"));
         if (clients is not null) lines.AddRange(ClientTables.Of(clients, clientRows));
-        if (HotKeys(clients?.HotKeys ?? CoordinatedKeys(status)) is { Length: > 0 } keys)
+        if (HotKeys(clients?.HotKeys ?? []) is { Length: > 0 } keys)
             lines.Add(Line($"Hot keys (requests/s): {keys}"));
         if (status.Moving is { } moving && moving.Pending + moving.Moved > 0)
             lines.Add(Line($"Moving: {moving.Pending:N0} partitions are waiting for data, {moving.Moved:N0} are nearly done"));
@@ -101,10 +101,6 @@ internal static class TopScreen
         var time = Math.Max(metric(load.Reads) ?? 0, metric(load.Writes) ?? 0);
         return time == 0 ? "-" : time.ToString(time < 10 ? "0.0" : "N0", CultureInfo.InvariantCulture);
     }
-
-    /// <summary>An earlier release counts hot keys only at their coordinators.</summary>
-    private static IEnumerable<HotKeyInfo> CoordinatedKeys(ClusterStatus status) =>
-        status.Members.SelectMany(member => member.Figures?.Load?.HotKeys ?? []);
 
     /// <summary>Sums the rates over all members, because a key can have more than one coordinator.</summary>
     private static string HotKeys(IEnumerable<HotKeyInfo> keys) => string.Join(", ", keys

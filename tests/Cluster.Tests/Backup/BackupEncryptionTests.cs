@@ -8,7 +8,7 @@ public sealed class BackupEncryptionTests : IDisposable
     private static readonly BackupKey Key = BackupKey.Parse(Secret)!;
     private static readonly BackupKey OtherKey = BackupKey.Parse(new string('2', 64))!;
 
-    private readonly TestBackups _cluster = new() { Key = Key, StartedAt = DateTimeOffset.UnixEpoch };
+    private readonly TestBackups _cluster = new() { Key = Key };
     private readonly MemoryTarget _target;
 
     public BackupEncryptionTests()

@@ -48,9 +48,9 @@ public sealed class BackupFaultTests(ITestOutputHelper output)
 
     [ReleaseFact]
     [Soak("upgrades")]
-    public async Task Upgraded_node_should_back_up_nodes_of_an_earlier_release()
+    public async Task Upgraded_node_should_back_up_nodes_of_the_previous_release()
     {
-        await using var cluster = await ProcessCluster.StartReleasedAsync(ReleasedBuild.Second, Settings);
+        await using var cluster = await ProcessCluster.StartReleasedAsync(ReleasedBuild.Latest, Settings);
         await cluster.UpgradeAsync(0);
         await cluster.UntilReadyAsync(0, 1, 2);
         await UnderLoadAsync(cluster, async () =>

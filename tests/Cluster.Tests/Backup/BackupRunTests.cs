@@ -47,10 +47,25 @@ public sealed class BackupRunTests : IDisposable
         var incremental = await _cluster.CreateAsync(_target);
 
         Assert.Equal((full.Id, 1_999), (incremental.ParentId, incremental.Keys));
-        Assert.InRange(incremental.StoredBytes, 1, 400);
+        Assert.InRange(incremental.StoredBytes, 1, 550);
         for (var length = 2; length < BackupChain.MaximumLength; length++) Assert.Empty((await _cluster.CreateAsync(_target)).Files);
         _cluster.Time.Advance(ChainPolicy.FullInterval);
         Assert.Null((await _cluster.CreateAsync(_target)).ParentId);
+    }
+
+    [Fact]
+    public async Task Backup_should_build_on_a_parent_without_states()
+    {
+        _cluster.Fill(100);
+        var parent = await _cluster.CreateAsync(_target);
+        parent = parent with { HashEpoch = null, Segments = [.. parent.Segments.Select(segment => segment with { States = null })] };
+        await new BackupRepository(_target).WriteManifestAsync(parent, CancellationToken.None);
+        _cluster.Rows["key-1"] = "changed";
+        _cluster.Rows.Remove("key-2");
+
+        Assert.Equal(parent.Id, (await _cluster.CreateAsync(_target)).ParentId);
+
+        Assert.Equal(_cluster.Rows, await TestBackups.ReadAsync(_target));
     }
 
     [Fact]
@@ -116,7 +131,7 @@ public sealed class BackupRunTests : IDisposable
         _cluster.OnExport = first =>
         {
             if (first < LastQuarter) return;
-            Assert.True(SpinWait.SpinUntil(() => _target.Objects.Count == files + 8, TimeSpan.FromMinutes(1)));
+            Assert.True(SpinWait.SpinUntil(() => _target.Objects.Count == files + 11, TimeSpan.FromMinutes(1)));
             throw new CliException(ExitCode.Unavailable, "Two nodes are down.");
         };
         await Assert.ThrowsAsync<CliException>(() => _cluster.CreateAsync(_target));
@@ -317,6 +332,7 @@ public sealed class BackupRunTests : IDisposable
     {
         var backup = await _cluster.CreateAsync(_target, isFull: true);
         var repository = new BackupRepository(_target);
+        _cluster.Holds.Add(backup.HoldId);
         await repository.DeleteManifestAsync(backup.Id, CancellationToken.None);
         await repository.WriteCheckpointAsync(
             backup with { CompletedAt = null, CheckpointedAt = _cluster.Time.GetUtcNow() }, CancellationToken.None);

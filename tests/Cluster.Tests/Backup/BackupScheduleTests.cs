@@ -7,7 +7,7 @@ public sealed class BackupScheduleTests : IDisposable
 {
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
 
-    private readonly TestBackups _cluster = new() { StartedAt = DateTimeOffset.UnixEpoch };
+    private readonly TestBackups _cluster = new();
     private readonly MemoryTarget _target;
 
     public BackupScheduleTests()
@@ -51,8 +51,6 @@ public sealed class BackupScheduleTests : IDisposable
         {
             _cluster.Rows.Remove($"key-{random.Next(190, 220)}");
             _cluster.Rows[$"key-{random.Next(190, 220)}"] = $"round {round}";
-            var earlier = random.Next(5) == 0 ? (ulong)random.Next(16) : 16;
-            _cluster.IsEarlierRelease = first => first >> 60 == earlier;
             history.Add((await _cluster.CreateAsync(target), new(_cluster.Rows)));
         }
 

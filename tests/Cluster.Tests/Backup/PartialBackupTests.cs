@@ -2,7 +2,7 @@ namespace AkkaKv.Cli.Tests;
 
 public sealed class PartialBackupTests : IDisposable
 {
-    private readonly TestBackups _cluster = new() { StartedAt = DateTimeOffset.UnixEpoch };
+    private readonly TestBackups _cluster = new();
     private readonly MemoryTarget _target;
 
     public PartialBackupTests()

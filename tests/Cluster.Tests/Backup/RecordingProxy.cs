@@ -46,6 +46,7 @@ internal sealed class RecordingProxy(string node) : IAsyncDisposable
 
     private async Task HandleAsync(HttpContext http)
     {
+        FakeServer.EchoClusterHeader(http);
         var request = http.Request;
         using var body = new MemoryStream();
         await request.Body.CopyToAsync(body);

@@ -39,7 +39,6 @@ public sealed class SnapshotBackupTests : IDisposable
     [InlineData(true)]
     public async Task Backup_should_be_listed_as_running_during_every_read_or_start_over(bool isLost)
     {
-        _cluster.IsFinalized = true;
         _cluster.OnExport = first =>
         {
             Assert.Single(_cluster.Holds);

@@ -33,19 +33,14 @@ internal sealed class TestBackups : IBackupSource
 
     public bool HasTransactions { get; set; }
 
-    public bool IsFinalized { get; set; }
-
     /// <summary>The backups that are listed as running.</summary>
     public HashSet<long> Holds { get; } = [];
 
     /// <summary>The running snapshot; null for none.</summary>
     public ulong? Snapshot { get; set; }
 
-    /// <summary>When the node started; null for a node of an earlier release, which exports no states.</summary>
-    public DateTimeOffset? StartedAt { get; set; }
-
-    /// <summary>Returns true for a request, by its first token, that reaches a node of an earlier release.</summary>
-    public Func<ulong, bool> IsEarlierRelease { get; set; } = _ => false;
+    /// <summary>When the node started.</summary>
+    public DateTimeOffset StartedAt { get; set; } = DateTimeOffset.UnixEpoch;
 
     /// <summary>Returns the nodes that may hold the only copies of a write, for a request's first token.</summary>
     public Func<ulong, string[]> UnreadableNodes { get; set; } = _ => [];
@@ -106,7 +101,7 @@ internal sealed class TestBackups : IBackupSource
             WriteQuorum = 2,
             ReadQuorum = 2,
             ContextKey = [],
-            Features = [.. Features()],
+            Features = HasTransactions ? [NodeFeature.Transactions] : [],
         };
         return Task.FromResult(new ClusterMetadata(Time.GetUtcNow(), RingCodec.Encode(ring), ring, MinimumFencingToken: 1)
         {
@@ -115,27 +110,20 @@ internal sealed class TestBackups : IBackupSource
         });
     }
 
-    public Task<ReadOnlyMemory<byte>> ExportAsync(BackupManifest backup, ulong first, ulong last, ReadOnlyMemory<byte> known, CancellationToken cancellation)
+    public Task<ReadOnlyMemory<byte>> ExportChangesAsync(BackupManifest backup, ulong first, ulong last, ReadOnlyMemory<byte> known, CancellationToken cancellation)
     {
         Assert.InRange(known.Length, 0, ExportedRange.MaximumKnownBytes);
-        return Task.FromResult(Export(backup, first, last, Array.ConvertAll(EntryDigest.ReadAll(known.Span), TokenState.Of), hasStates: false));
+        return Task.FromResult(Export(backup, first, last, TokenState.ReadAll(known.Span)));
     }
 
-    public Task<ReadOnlyMemory<byte>?> TryExportChangesAsync(BackupManifest backup, ulong first, ulong last, ReadOnlyMemory<byte> known, CancellationToken cancellation)
-    {
-        Assert.InRange(known.Length, 0, ExportedRange.MaximumKnownBytes);
-        return Task.FromResult(
-            IsEarlierRelease(first) ? default(ReadOnlyMemory<byte>?) : Export(backup, first, last, TokenState.ReadAll(known.Span), hasStates: true));
-    }
+    public Task<ReadOnlyMemory<byte>> ExportHashesAsync(BackupManifest backup, ulong first, ulong last, int nodes, CancellationToken cancellation) =>
+        throw new NotSupportedException("No test has enough keys in one range to compare hashes.");
 
-    public Task<ReadOnlyMemory<byte>?> TryExportHashesAsync(BackupManifest backup, ulong first, ulong last, int nodes, CancellationToken cancellation) =>
-        Task.FromResult(default(ReadOnlyMemory<byte>?));
-
-    public Task<ReadOnlyMemory<byte>?> TryExportPartialAsync(BackupManifest backup, TokenSpan range, ReadOnlyMemory<byte> known, bool isUnconfirmed, CancellationToken cancellation)
+    public Task<ReadOnlyMemory<byte>> ExportPartialAsync(BackupManifest backup, TokenSpan range, ReadOnlyMemory<byte> known, bool isUnconfirmed, CancellationToken cancellation)
     {
         var gap = new ExportGap((int)(range.First >> 60), [.. UnreadableNodes(range.First)], LacksOwners: false);
-        var changes = Export(backup, range.First, range.Last, TokenState.ReadAll(known.Span), hasStates: true, isPartial: true);
-        return Task.FromResult<ReadOnlyMemory<byte>?>((byte[])[.. gap.Encode(), .. changes.Span]);
+        var changes = Export(backup, range.First, range.Last, TokenState.ReadAll(known.Span), isPartial: true);
+        return Task.FromResult<ReadOnlyMemory<byte>>((byte[])[.. gap.Encode(), .. changes.Span]);
     }
 
     public Task<RestoreResponse> ReadRestoreAsync(CancellationToken cancellation) => Task.FromResult(Restore);
@@ -165,13 +153,7 @@ internal sealed class TestBackups : IBackupSource
         return Task.CompletedTask;
     }
 
-    private IEnumerable<NodeFeature> Features()
-    {
-        if (HasTransactions) yield return NodeFeature.Transactions;
-        if (IsFinalized) yield return NodeFeature.Version030;
-    }
-
-    private ReadOnlyMemory<byte> Export(BackupManifest backup, ulong first, ulong last, TokenState[] states, bool hasStates, bool isPartial = false)
+    private ReadOnlyMemory<byte> Export(BackupManifest backup, ulong first, ulong last, TokenState[] states, bool isPartial = false)
     {
         if (!isPartial && UnreadableNodes(first).Length > 0) throw new CliException(ExitCode.Unavailable, "down", error: "BackupIncomplete");
         Interlocked.Increment(ref _exports);
@@ -195,7 +177,7 @@ internal sealed class TestBackups : IBackupSource
             range = range with { Digest = unchecked(range.Digest + digest), KeyBytes = range.KeyBytes + state.KeyBytes };
         }
 
-        if (hasStates) TokenState.WriteTrailer(output, changed);
+        TokenState.WriteTrailer(output, changed);
         var response = output.WrittenSpan.ToArray();
         (range with { Keys = rows.Count, BytesRead = range.KeyBytes }).WriteTo(response);
         return Tamper(response);

@@ -242,6 +242,18 @@ public sealed class AdminCommandTests
         Assert.Equal("", _shown);
     }
 
+    [Theory]
+    [InlineData("POST /cluster/finalize")]
+    [InlineData("POST /cluster/finalize?without=n2&without=n%263", "--without", "n2", "--without", "n&3")]
+    public async Task Finalize_should_name_the_members_that_are_lost(string request, params string[] options)
+    {
+        await using var server = await ServerAsync("""{"finalized":true,"version":"99.0.0","finalizedVersion":"99.0.0"}""");
+
+        var run = await CliRun.Of(["cluster", "finalize", .. options, "--server", server.Address.ToString()]);
+
+        Assert.Equal((ExitCode.Success, request), (run.ExitCode, _asked));
+    }
+
     [Fact]
     public async Task Finalize_should_fail_if_a_node_of_the_previous_release_reports_success()
     {
@@ -281,7 +293,7 @@ public sealed class AdminCommandTests
     [InlineData("cluster", "tail")]
     public async Task Missing_token_error_should_explain_how_to_pass_one(params string[] args)
     {
-        await using var server = await ServerAsync("""{"error":"Unauthorized","message":"This takes the admin token."}""", 401);
+        await using var server = await ServerAsync("""{"error":"Unauthorized","message":"This takes the admin token.","needsToken":true}""", 401);
 
         var run = await CliRun.Of([.. args, "--server", server.Address.ToString()]);
 

@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace AkkaKv.Cli.Tests;
 
-/// <summary>Commands with a server that belongs to another cluster.</summary>
+/// <summary>Commands with a server that belongs to another cluster, or runs an unsupported release.</summary>
 public sealed class ClusterPinTests
 {
     [Fact]
@@ -46,6 +46,41 @@ public sealed class ClusterPinTests
 
         Assert.Equal(ExitCode.Success, put.ExitCode);
         Assert.Single(third.Seen);
+    }
+
+    [Theory]
+    [InlineData(false, "status")]
+    [InlineData(false, "get", "k")]
+    [InlineData(true, "put", "k", "v")]
+    public async Task Release_before_the_previous_one_should_be_rejected(bool isWrite, params string[] args)
+    {
+        await using var server = await FakeServer.OpenAsync();
+        server.SendsClusterHeader = false;
+        server.FailFirst(context => context.Response.WriteAsync("{}"));
+
+        var run = await CliRun.Of([.. args, "--server", $"{server.Address}"]);
+
+        Assert.Equal((ExitCode.Failed, ""), (run.ExitCode, run.Text));
+        Assert.Contains($"{server.Address.Authority} runs a release before 0.5.0", run.Error, StringComparison.Ordinal);
+        Assert.Contains("Upgrade the cluster", run.Error, StringComparison.Ordinal);
+        Assert.Equal(isWrite, run.Error.Contains("may have executed", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(false, 1)]
+    public async Task Supported_release_should_get_a_second_request_only_if_a_response_lacks_the_header(bool hasHeader, int queries)
+    {
+        await using var server = await FakeServer.OpenAsync();
+        server.Script = (_, context) =>
+        {
+            if (!hasHeader) context.Response.Headers.Remove(FakeServer.ClusterHeader);
+            return Task.FromResult(false);
+        };
+
+        var put = await CliRun.Of("put", "k", "v", "--server", $"{server.Address}");
+
+        Assert.Equal((ExitCode.Success, queries), (put.ExitCode, server.ClusterQueries));
     }
 
     /// <summary>Like a node, it rejects the requests that name another cluster.</summary>

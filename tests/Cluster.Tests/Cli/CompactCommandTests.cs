@@ -23,7 +23,7 @@ public sealed class CompactCommandTests
         {"isRunning":false,"members":[
           {"name":"n1","state":"done","run":2,"partitions":4,"remaining":9000,"blockedBy":"n3 is unreachable"},
           {"name":"n2","state":"failed","run":2,"blockedBy":"n3 is unreachable","error":"The disk is full."},
-          {"name":"n3","state":"unreachable"},{"name":"n4","state":"unsupported"},{"name":"n5","state":"idle"}]}
+          {"name":"n3","state":"unreachable"},{"name":"n5","state":"idle"}]}
         """;
 
     private readonly List<string> _requests = [];
@@ -67,7 +67,7 @@ public sealed class CompactCommandTests
         Assert.Equal(ExitCode.Failed, run.ExitCode);
         Assert.Contains(
             "The purge was blocked: n3 is unreachable. n2 was not compacted: The disk is full. n3 was not compacted: it is unreachable. "
-            + "n4 was not compacted: it runs an older release. n5 was not compacted: it restarted or missed the request.",
+            + "n5 was not compacted: it restarted or missed the request.",
             run.Error, StringComparison.Ordinal);
     }
 
@@ -81,15 +81,6 @@ public sealed class CompactCommandTests
         Assert.Equal((ExitCode.Success, ""), (run.ExitCode, run.Error));
         Assert.Equal([expected], _requests);
         Assert.True(run.Json.GetProperty("isRunning").GetBoolean());
-    }
-
-    [Fact]
-    public async Task Compact_should_explain_that_an_older_node_needs_an_upgrade()
-    {
-        var run = await RunAsync([], 404, """{"error":"NotFound","message":"There is no such route."}""");
-
-        Assert.Equal(ExitCode.Failed, run.ExitCode);
-        Assert.Contains("Upgrade the cluster", run.Error, StringComparison.Ordinal);
     }
 
     private async Task<CliRun> RunAsync(string[] args, int status, params string[] bodies)

@@ -20,6 +20,7 @@ internal sealed class FakeServer : IAsyncDisposable
     public const string ClusterHeader = "X-AkkaKv-Cluster-Id";
 
     private readonly WebApplication _app;
+    private int _clusterQueries;
 
     private FakeServer(WebApplication app, FakeStore store)
     {
@@ -33,6 +34,12 @@ internal sealed class FakeServer : IAsyncDisposable
 
     /// <summary>The response to the CLI's question which cluster this is. That request is neither recorded nor scripted.</summary>
     public Guid ClusterId { get; set; } = new("11111111-1111-1111-1111-111111111111");
+
+    /// <summary>How often the CLI has asked that question.</summary>
+    public int ClusterQueries => _clusterQueries;
+
+    /// <summary>False to respond like a release before 0.5.0.</summary>
+    public bool SendsClusterHeader { get; set; } = true;
 
     public ConcurrentQueue<SeenRequest> Seen { get; } = new();
 
@@ -72,6 +79,9 @@ internal sealed class FakeServer : IAsyncDisposable
         };
     }
 
+    /// <summary>Without this header, the CLI takes a server for a release before 0.5.0.</summary>
+    public static void EchoClusterHeader(HttpContext context) => context.Response.Headers[ClusterHeader] = context.Request.Headers[ClusterHeader];
+
     public static Task Drop(HttpContext context)
     {
         context.Abort();
@@ -90,8 +100,10 @@ internal sealed class FakeServer : IAsyncDisposable
 
     private async Task HandleAsync(HttpContext context)
     {
+        if (SendsClusterHeader) EchoClusterHeader(context);
         if (context.Request.Path.Value!.EndsWith("/lanes", StringComparison.Ordinal) && context.Request.Headers[ClusterHeader] == "*")
         {
+            Interlocked.Increment(ref _clusterQueries);
             await context.Response.WriteAsync($$"""{"clusterId":"{{ClusterId}}"}""");
             return;
         }

@@ -63,7 +63,11 @@ public sealed class KvClientTests
     public async Task Stale_write_should_get_a_new_id_only_if_no_attempt_can_have_taken_effect(string firstError, int expectedIds)
     {
         await using var server = await FakeServer.OpenAsync();
-        server.FailFirst(FakeServer.Answer(503, firstError), FakeServer.Answer(503, "StaleWrite"));
+        server.FailFirst(FakeServer.Answer(503, firstError), context =>
+        {
+            context.Response.StatusCode = 503;
+            return context.Response.WriteAsync("""{"error":"StaleWrite","message":"The write ID is stale.","stamp":"1"}""");
+        });
 
         var response = await SendAsync(PutOfK(), TimeProvider.System, server.Address);
 

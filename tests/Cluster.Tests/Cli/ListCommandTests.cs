@@ -73,14 +73,14 @@ public sealed class ListCommandTests
     }
 
     [Fact]
-    public async Task List_should_warn_and_scan_on_an_older_release_unless_it_has_a_range()
+    public async Task List_should_warn_and_scan_while_an_index_is_being_built_unless_it_has_a_range()
     {
         await using var server = await OpenAsync();
         server.Script = async (request, context) =>
         {
             if (request.Parameter("order") is null) return false;
-            context.Response.StatusCode = StatusCodes.Status400BadRequest;
-            await context.Response.WriteAsync("""{"error":"BadRequest","message":"The parameter 'order' is unknown here."}""");
+            context.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
+            await context.Response.WriteAsync("""{"error":"IndexNotReady","message":"n2 is building its index."}""");
             return true;
         };
 
@@ -89,7 +89,7 @@ public sealed class ListCommandTests
         Assert.Equal((ExitCode.Success, "user:ü 1\nuser:ü 2\n"), (run.ExitCode, run.Text));
         Assert.Contains("unsorted", run.Error, StringComparison.Ordinal);
         Assert.Equal((ExitCode.Unavailable, ""), (range.ExitCode, range.Text));
-        Assert.Contains("runs an older release", range.Error, StringComparison.Ordinal);
+        Assert.Contains("n2 is building its index", range.Error, StringComparison.Ordinal);
     }
 
     [Theory]

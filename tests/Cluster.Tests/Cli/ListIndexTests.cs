@@ -49,7 +49,6 @@ public sealed class ListIndexTests
     [Theory]
     [InlineData(503, """{"error":"NotEnoughReplicas","message":"n2 is down.","outage":true}""", "n2 is down.")]
     [InlineData(503, """{"error":"IndexNotReady","message":"n2 is building it."}""", "n2 is building it.")]
-    [InlineData(400, """{"error":"BadRequest","message":"Unknown parameter 'index'."}""", "runs an older release")]
     public async Task List_should_neither_retry_nor_scan_if_the_index_is_unavailable(int status, string body, string message)
     {
         await using var server = await FakeServer.OpenAsync();

@@ -76,19 +76,6 @@ public sealed class MoveWaitTests
         Assert.Equal(("Forbidden", 1), (error.Error, _requests));
     }
 
-    [Fact]
-    public async Task End_should_follow_from_the_counts_of_an_older_release()
-    {
-        await WaitAsync(
-            timeout: null,
-            """{"moved":1,"holdsOnlyItsOwn":true}""",
-            """{"holdsOnlyItsOwn":false}""",
-            """{"holdsOnlyItsOwn":true,"progress":{"toHandOff":2}}""",
-            """{"holdsOnlyItsOwn":true,"progress":{}}""");
-
-        Assert.Equal(4, _requests);
-    }
-
     /// <summary>Waits for a server that sends these responses, and then repeats the last one.</summary>
     private Task<KvResponse> WaitAsync(TimeSpan? timeout, params string[] responses)
     {

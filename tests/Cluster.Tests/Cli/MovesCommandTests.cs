@@ -16,11 +16,9 @@ public sealed class MovesCommandTests
         Assert.Contains("error on [n4]: [disk] full", text, StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData("""{"node":"n1","state":"done"}""")]
-    [InlineData("""{"node":"n1","state":"done","progress":{"partitionsDone":192}}""")]
-    public async Task Moves_should_show_no_progress_for_an_older_node_or_a_finished_change(string response) =>
-        Assert.Equal("node: n1\nstate: done\n", await MovesAsync(response));
+    [Fact]
+    public async Task Moves_should_show_no_progress_for_a_finished_change() =>
+        Assert.Equal("node: n1\nstate: done\n", await MovesAsync("""{"node":"n1","state":"done","progress":{"partitionsDone":192}}"""));
 
     [Theory]
     [InlineData("All moves have finished.\n", "--wait")]

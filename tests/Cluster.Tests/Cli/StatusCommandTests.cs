@@ -102,7 +102,8 @@ public sealed class StatusCommandTests
     public async Task Redirected_status_should_not_wrap_long_lines()
     {
         var reason = string.Join(", ", Enumerable.Repeat("it is silent", 30));
-        await using var server = await ServerAsync(200, Serving.Replace("it is silent", reason, StringComparison.Ordinal));
+        var findings = $$""" "allFindings":[{"what":"{{reason}}"}],"space":{ """;
+        await using var server = await ServerAsync(200, Serving.Replace("\"space\":{", findings, StringComparison.Ordinal));
 
         var run = await CliRun.Of("status", "--server", server.Address.ToString());
 
@@ -134,7 +135,6 @@ public sealed class StatusCommandTests
             │ n1 * │ up    │ 100.0 % │        256 │ dc1/r1  │      1 │ 127.0.0.1:4053 │
             │ n2   │ down  │ 100.0 % │        256 │ dc1/r2  │      1 │ 127.0.0.1:4054 │
             ╰──────┴───────┴─────────┴────────────┴─────────┴────────┴────────────────╯
-            n2 is down since 2026-01-31 12:00:00 UTC (reported by n1 and n3): it is silent
             * responding node ({server.Address.Authority}); n1 is serving
 
             """,
@@ -179,7 +179,7 @@ public sealed class StatusCommandTests
     public async Task Status_should_print_what_waits_for_finalization(string blockers, string nextStep)
     {
         var upgrade = $$"""
-            "upgrade":{"finalized":false,"version":"0.3.0","waiting":[{"name":"a","description":"A feature"}],"blockers":[{{blockers}}]},
+            "upgrade":{"finalized":false,"version":"0.6.0","waiting":[{"name":"a","description":"A feature"}],"blockers":[{{blockers}}]},
             """;
         await using var server = await ServerAsync(
             200, Serving.Replace("\"failuresSurvivable\"", upgrade + "\"failuresSurvivable\"", StringComparison.Ordinal));
@@ -187,7 +187,7 @@ public sealed class StatusCommandTests
         var run = await CliRun.Of("status", "--server", server.Address.ToString());
 
         Assert.Equal(ExitCode.Success, run.ExitCode);
-        Assert.Contains("The upgrade to version 0.3.0 is not finalized", run.Text, StringComparison.Ordinal);
+        Assert.Contains("The upgrade to version 0.6.0 is not finalized", run.Text, StringComparison.Ordinal);
         Assert.Contains("  Waiting: A feature\n", run.Text, StringComparison.Ordinal);
         Assert.Contains(nextStep, run.Text, StringComparison.Ordinal);
     }

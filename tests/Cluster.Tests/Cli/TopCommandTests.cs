@@ -11,10 +11,9 @@ public sealed class TopCommandTests
         var asked = "";
         server.Script = async (_, context) =>
         {
-            // A node of an earlier release does not know this route.
             if (context.Request.Path == "/cluster/clients")
             {
-                context.Response.StatusCode = StatusCodes.Status404NotFound;
+                await context.Response.WriteAsync("""{"hotKeys":[{"key":"user:1","perSecond":900},{"key64":"/w==","perSecond":1000}]}""");
                 return true;
             }
 
@@ -28,8 +27,7 @@ public sealed class TopCommandTests
                   {"name":"n10","state":"up"},
                   {"name":"n1","state":"up","figures":{
                     "load":{"reads":{"perSecond":12304.4,"p50Milliseconds":0.4,"p99Milliseconds":3.25,"p999Milliseconds":12},
-                            "writes":{"perSecond":310.1,"p50Milliseconds":1.2,"p99Milliseconds":3.5,"p999Milliseconds":8},"requestsActive":7,"requestsLimit":10000,
-                            "hotKeys":[{"key":"user:1","perSecond":900},{"key64":"/w==","perSecond":1000}]},
+                            "writes":{"perSecond":310.1,"p50Milliseconds":1.2,"p99Milliseconds":3.5,"p999Milliseconds":8},"requestsActive":7,"requestsLimit":10000},
                     "space":{"tableBytes":1288490188,"memtableBytes":4096,"readOnlyStores":0,"stalledStores":0},"hints":{"targets":[{"name":"n2","hints":59}]}}},
                   {"name":"n2","state":"down"}]}
                 """);

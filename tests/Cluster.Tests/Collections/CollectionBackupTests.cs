@@ -98,7 +98,7 @@ public sealed class CollectionBackupTests(CollectionNodes nodes) : IClassFixture
         var chain = await new BackupRepository(folder).OpenAsync(backup, CancellationToken.None);
         using var client = new KvClient(new ServerSet([new Uri(_target.Address)], TimeProvider.System), RetryPolicy.Default, TimeProvider.System);
         var (options, selector) = (new RestoreOptions([], ChunkEntries: 1000) { Overwrite = true }, new CollectionSelector([], new HashSet<Guid>()));
-        var api = new RestoreApi(client, chain.Manifest, options, new(), TimeSpan.FromMinutes(1));
+        var api = new RestoreApi(client, chain.Manifest, options, TimeSpan.FromMinutes(1));
         var id = await api.BeginAsync(CancellationToken.None);
         await SendChunksAsync();
 

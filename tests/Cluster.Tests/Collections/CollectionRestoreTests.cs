@@ -187,7 +187,7 @@ public sealed class CollectionRestoreTests : IAsyncLifetime, IDisposable
         var servers = new ServerSet([new Uri(_cluster.Address)], TimeProvider.System);
         using var client = new KvClient(servers, RetryPolicy.Default, TimeProvider.System);
         var options = new RestoreOptions([], ChunkEntries: 1000) { Overwrite = true };
-        var api = new RestoreApi(client, chain.Manifest, options, new(), TimeSpan.FromMinutes(1));
+        var api = new RestoreApi(client, chain.Manifest, options, TimeSpan.FromMinutes(1));
         var id = await api.BeginAsync(CancellationToken.None);
         try
         {

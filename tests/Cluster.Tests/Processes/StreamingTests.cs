@@ -92,14 +92,14 @@ public sealed partial class StreamingTests(ITestOutputHelper output) : IDisposab
     [Soak("upgrades")]
     public async Task Join_should_work_from_and_to_the_previous_release(bool isReceiverReleased)
     {
-        await using var cluster = await ProcessCluster.StartReleasedAsync(ReleasedBuild.Second, Small, spares: 1);
+        await using var cluster = await ProcessCluster.StartReleasedAsync(ReleasedBuild.Latest, Small, spares: 1);
         await cluster.UpgradeAsync(1);
         if (!isReceiverReleased) cluster.UseCurrentBuild(Receiver);
         await cluster.UntilReadyAsync(0, 1, 2);
         await FillAsync(cluster);
         await JoinAsync(cluster);
         await VerifyAsync(cluster);
-        Assert.Equal(!isReceiverReleased, await MetricAsync(cluster, 1, Served()) > 0);
+        Assert.True(await MetricAsync(cluster, 1, Served()) > 0);
     }
 
     [GeneratedRegex(@"^akkakv_transfer_pulled_bytes_total\S* ([0-9]+)", RegexOptions.Multiline)]

@@ -24,14 +24,11 @@ public sealed class RestoreSafetyTests(BackupClusters clusters) : IClassFixture<
     public void Dispose() => _user.Dispose();
 
     [Theory]
-    [InlineData(false, false)]
-    [InlineData(false, true)]
-    [InlineData(true, false)]
-    [InlineData(true, true)]
-    public async Task Repeated_restore_should_bring_back_keys_that_were_deleted_in_between(bool overwrite, bool isEarlierRelease)
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Repeated_restore_should_bring_back_keys_that_were_deleted_in_between(bool overwrite)
     {
         string[] options = overwrite ? ["--overwrite"] : [];
-        _user.IsEarlierRelease = isEarlierRelease;
         await InterruptAsync(options);
         await DeleteAllAsync();
 
@@ -43,12 +40,10 @@ public sealed class RestoreSafetyTests(BackupClusters clusters) : IClassFixture<
     }
 
     [Theory]
-    [InlineData("a/", false)]
-    [InlineData("s/", false)]
-    [InlineData("a/", true)]
-    public async Task Repeated_restore_should_not_replace_a_value_that_was_written_in_between(string prefix, bool isEarlierRelease)
+    [InlineData("a/")]
+    [InlineData("s/")]
+    public async Task Repeated_restore_should_not_replace_a_value_that_was_written_in_between(string prefix)
     {
-        _user.IsEarlierRelease = isEarlierRelease;
         await InterruptAsync();
         var key = _backedUp.Keys.Except((await _user.Cluster.RowsAsync()).Keys).First(key => key.StartsWith(prefix, StringComparison.Ordinal));
         await _user.Cluster.PutAsync((key, "new"));
@@ -58,7 +53,6 @@ public sealed class RestoreSafetyTests(BackupClusters clusters) : IClassFixture<
 
         Assert.Contains("NotEmpty", refused.Error, StringComparison.Ordinal);
         Assert.Equal(before, await _user.Cluster.RowsAsync());
-        _user.IsEarlierRelease = false;
         var skipped = await RestoreAsync("--skip-existing");
         Assert.Equal(new Dictionary<string, string>(_backedUp) { [key] = "new" }, await _user.Cluster.RowsAsync());
         Assert.Equal((ExitCode.Partial, 1), (skipped.ExitCode, skipped.Json.GetProperty("conflicts").GetInt32()));
@@ -113,18 +107,15 @@ public sealed class RestoreSafetyTests(BackupClusters clusters) : IClassFixture<
         Assert.Equal(rules, (await _user.Cluster.JsonAsync("cluster", "rules")).GetRawText());
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Error_should_suggest_skip_existing_only_if_the_nodes_support_it(bool isEarlierRelease)
+    [Fact]
+    public async Task Error_should_suggest_overwrite_and_missing_only()
     {
-        _user.IsEarlierRelease = isEarlierRelease;
         await _user.Cluster.PutAsync(("a/1", "new"));
 
         var refused = await RestoreAsync();
 
         Assert.Contains("--overwrite", refused.Error, StringComparison.Ordinal);
-        Assert.Equal(!isEarlierRelease, refused.Error.Contains("--missing-only", StringComparison.Ordinal));
+        Assert.Contains("--missing-only", refused.Error, StringComparison.Ordinal);
     }
 
     [Fact]

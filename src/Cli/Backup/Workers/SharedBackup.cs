@@ -117,7 +117,7 @@ internal sealed class SharedBackup(
         try
         {
             var backup = plan.Checkpoint;
-            // An earlier release ignores the workers' files. It deletes backups only after it has committed a later one.
+            // Another process deletes backups only after it has committed a later one.
             var isLatest = BackupPlan.CanContinue(backup, cluster, await repository.ListIdsAsync(cancellation));
             if (!isLatest || !(await WorkerFiles.ListAsync(repository, cancellation)).HasPlanOf(backup))
                 throw WorkerHeartbeat.PlanGone(backup);

@@ -1,4 +1,3 @@
-using System.Net;
 using AkkaKv.Node;
 
 namespace AkkaKv.Cli;
@@ -30,10 +29,7 @@ internal sealed class CollectionWriter(SemaphoreSlim sorts, ElementProgress prog
         await sorts.WaitAsync(cancellationToken);
         try
         {
-            var response = await SendAsync(row, whole.InTreeOrder(), write);
-            // Earlier releases reject sorted parts, without an error code of their own. The first part replaces the key again.
-            var isRejected = response?.Status is HttpStatusCode.BadRequest or HttpStatusCode.RequestEntityTooLarge;
-            return isRejected ? await SendAsync(row, whole.InSourceOrder(), write) : response;
+            return await SendAsync(row, whole.InTreeOrder(), write);
         }
         finally
         {

@@ -35,9 +35,6 @@ internal sealed class SpooledCollection(CollectionType type) : IDisposable
         _count += part.Elements.Count;
     }
 
-    /// <summary>The parts that nodes before 0.3.0 accept.</summary>
-    public IEnumerable<CollectionPart> InSourceOrder() => CollectionPart.Split(0, Elements, hasMore: false);
-
     public IEnumerable<CollectionPart> InTreeOrder() => type == CollectionType.SortedSet && _count > CollectionPart.MaximumSortedElements
         ? InTwoPasses()
         : CollectionPart.Split(0, DistinctByHash(), hasMore: false, CollectionPart.MaximumSortedElements);

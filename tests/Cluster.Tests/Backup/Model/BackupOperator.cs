@@ -27,9 +27,6 @@ internal sealed class BackupOperator(BackupClusters clusters, BackupBug bug = Ba
 
     public InProcessCluster Cluster => clusters.All[_current];
 
-    /// <inheritdoc cref="RestoreProxy.IsEarlierRelease"/>
-    public bool IsEarlierRelease { get; set; }
-
     /// <summary>The digit of which the encryption key consists; null for no key.</summary>
     public char? Key { get; set; }
 
@@ -73,7 +70,7 @@ internal sealed class BackupOperator(BackupClusters clusters, BackupBug bug = Ba
 
     public async Task<CliRun> RestoreAsync(Fault io, Fault requests, params string[] options)
     {
-        await using var proxy = new RestoreProxy(Cluster.Address, requests) { Bug = bug, IsEarlierRelease = IsEarlierRelease };
+        await using var proxy = new RestoreProxy(Cluster.Address, requests) { Bug = bug };
         if (bug == BackupBug.IgnoresTime && options is ["--at", _, .. var others]) options = others;
         var run = await RunAsync(
             target => new FaultyTarget(target, io) { ListsOnlyLast = bug == BackupBug.TakesLatest },

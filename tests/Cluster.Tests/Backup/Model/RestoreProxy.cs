@@ -24,9 +24,6 @@ internal sealed class RestoreProxy(string node, Fault fault) : IAsyncDisposable
 
     public BackupBug Bug { get; init; }
 
-    /// <summary>True to resume an unfinished restore and to omit the newer fields, as nodes did before they could compare keys.</summary>
-    public bool IsEarlierRelease { get; init; }
-
     /// <summary>The number of requests that the node has asked to retry.</summary>
     public int Retried { get; private set; }
 
@@ -52,6 +49,7 @@ internal sealed class RestoreProxy(string node, Fault fault) : IAsyncDisposable
 
     private async Task HandleAsync(HttpContext http)
     {
+        FakeServer.EchoClusterHeader(http);
         using var body = new MemoryStream();
         await http.Request.Body.CopyToAsync(body);
         await _turn.WaitAsync();
@@ -78,17 +76,14 @@ internal sealed class RestoreProxy(string node, Fault fault) : IAsyncDisposable
             && _before.State == RestoreResponse.Running && _before.BackupId == restore.BackupId && _before.Overwrite == restore.Overwrite
             && _before.Prefix == Encoding.UTF8.GetString(Convert.FromBase64String(restore.Prefix64)))
         {
-            if (step != "finish" && (IsEarlierRelease || Bug == BackupBug.ResumesRestore))
-                return (HttpStatusCode.OK, ApiJson.Serialize(_before with { IsRepeat = IsEarlierRelease ? null : true }));
+            if (step != "finish" && Bug == BackupBug.ResumesRestore)
+                return (HttpStatusCode.OK, ApiJson.Serialize(_before with { IsRepeat = true }));
             if (Bug == BackupBug.RepeatOverwrites) body = ApiJson.Serialize(restore with { Overwrite = true, SkipExisting = false });
         }
 
         using var message = new HttpRequestMessage(new HttpMethod(request.Method), $"{node}{request.Path.Value}{request.QueryString}");
         message.Content = new ByteArrayContent(body);
         using var response = await Client.SendAsync(message);
-        var content = await response.Content.ReadAsByteArrayAsync();
-        if (IsEarlierRelease && response.IsSuccessStatusCode && step is "check" or "begin" or "/cluster/restore")
-            content = ApiJson.Serialize(ApiJson.Deserialize<RestoreResponse>(content) with { IsRepeat = null, ComparesKeys = false });
-        return (response.StatusCode, content);
+        return (response.StatusCode, await response.Content.ReadAsByteArrayAsync());
     }
 }

@@ -47,7 +47,7 @@ public sealed class SortedImportTests
     }
 
     [Fact]
-    public async Task Node_that_rejects_sorted_parts_should_get_the_original_ones()
+    public async Task Writer_should_hold_back_the_parts_and_send_them_as_one_sorted_part()
     {
         using var sorts = new SemaphoreSlim(1);
         var progress = new ElementProgress();
@@ -58,14 +58,13 @@ public sealed class SortedImportTests
 
         foreach (var part in parts) await writer.WriteAsync(row, part, RespondAsync, CancellationToken.None);
 
-        Assert.Equal(parts.Select(part => part.Encode()), sent.Skip(1));
+        Assert.Equal(600, CollectionPart.Decode(Assert.Single(sent)).Elements.Count);
         Assert.Equal("600 elements read, 600 stored", progress.ToString());
 
         Task<KvResponse?> RespondAsync(KvRow request)
         {
             sent.Add(request.Versions[0].Value!);
-            var status = sent.Count == 1 ? HttpStatusCode.BadRequest : HttpStatusCode.NoContent;
-            return Task.FromResult<KvResponse?>(new() { Server = new Uri("http://127.0.0.1"), Status = status, Body = [] });
+            return Task.FromResult<KvResponse?>(new() { Server = new Uri("http://127.0.0.1"), Status = HttpStatusCode.NoContent, Body = [] });
         }
     }
 
