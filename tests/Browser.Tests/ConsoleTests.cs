@@ -284,7 +284,8 @@ public sealed class ConsoleTests(ConsoleInBrowser browser)
     [BrowserFact]
     public async Task Cluster_page_should_show_what_waits_until_the_upgrade_is_finalized()
     {
-        await using var cluster = await OneNode.StartAsync("akkakv.trials.first-version = \"0.5.0\"");
+        await using var cluster = await OneNode.StartAsync();
+        await cluster.UndoFinalizationAsync();
         await using var page = await browser.OpenAsync(cluster[0], "cluster");
         var findings = page.Tab.GetByLabel("Findings");
         await ConsolePage.SeesAsync(findings, "Rejecting the cursor of another listing");

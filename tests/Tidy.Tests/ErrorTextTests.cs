@@ -9,7 +9,6 @@ public partial class ErrorTextTests
     [
         // Errors of earlier releases.
         "src/Core/Serialization/LegacyErrors.cs",
-        "src/Cli/Http/KvResponse.cs",
 
         // Errors of other programs and libraries.
         "src/Cli/Backup/Targets/S3Failure.cs",

@@ -21,10 +21,8 @@ internal sealed class DataCenterPoll(NodeLink link)
     /// <inheritdoc cref="DataCenterStatus.Obstacle"/>
     public string Obstacle => _status?.Obstacle ?? "";
 
-    /// <summary>See <see cref="DataCenterStatus"/>. Null also if a member that is down may hold some of the client's writes.</summary>
-    /// <param name="millisecondsAway">For how long the client has used the source.</param>
-    public long? CaughtUpThrough(long millisecondsAway) =>
-        _status?.DowntimeMilliseconds <= millisecondsAway ? null : _status?.CaughtUpThrough;
+    /// <inheritdoc cref="DataCenterStatus.CaughtUpThrough"/>
+    public long? CaughtUpThrough => _status?.CaughtUpThrough;
 
     public void SendIfDue(string source, ImmutableArray<string> earlierSources, bool isUrgent, long intervalMilliseconds, long now)
     {

@@ -122,7 +122,7 @@ internal sealed class DataCenterSelector(ClientSettings settings, IReadOnlyList<
     {
         foreach (var link in _polled.Links)
         {
-            if (link.DataCenter is { } name && link.Poll.CaughtUpThrough(now - _arrivedAt) is { } time) _trail.RecordWatermark(name, time);
+            if (link.DataCenter is { } name && link.Poll.CaughtUpThrough is { } time) _trail.RecordWatermark(name, time);
         }
     }
 
@@ -161,7 +161,7 @@ internal sealed class DataCenterSelector(ClientSettings settings, IReadOnlyList<
 
     private void ExplainStay(long now)
     {
-        var reasons = FailbackTargets().Select(target => FailbackTo(target).Explain(target, BestPollIn(target, now), now));
+        var reasons = FailbackTargets().Select(target => FailbackTo(target).Explain(target, BestPollIn(target), now));
         _stayReason = string.Join("; ", reasons);
         _explainedAt = now;
         Publish();
@@ -183,7 +183,7 @@ internal sealed class DataCenterSelector(ClientSettings settings, IReadOnlyList<
     private bool AdvanceFailback(string target, long now)
     {
         if (_pausedFor is not null && _pausedFor != target) return false;
-        var (failback, poll) = (FailbackTo(target), BestPollIn(target, now));
+        var (failback, poll) = (FailbackTo(target), BestPollIn(target));
         if (failback.Advance(poll, now)) return true;
         _pausedFor = failback.IsPausing ? target : null;
         if (poll is null || (!failback.IsPausing && !failback.NeedsNewerWatermark(poll, now))) return false;
@@ -194,12 +194,12 @@ internal sealed class DataCenterSelector(ClientSettings settings, IReadOnlyList<
 
     private Failback FailbackTo(string target)
     {
-        if (!_failbacks.ContainsKey(target)) _failbacks.Add(target, new Failback(settings, hasWritesInFlight, _arrivedAt));
+        if (!_failbacks.ContainsKey(target)) _failbacks.Add(target, new Failback(settings, hasWritesInFlight));
         return _failbacks[target];
     }
 
-    private DataCenterPoll? BestPollIn(string target, long now) =>
-        ServingLinksIn(target).Select(link => link.Poll).MaxBy(poll => FailbackTo(target).WatermarkOf(poll, now));
+    private DataCenterPoll? BestPollIn(string target) =>
+        ServingLinksIn(target).Select(link => link.Poll).MaxBy(poll => poll.CaughtUpThrough);
 
     /// <summary>The first available data center, beginning with the home, that is not far behind another in the client's writes.</summary>
     private string? FindAlternative()

@@ -13,8 +13,7 @@ namespace AkkaKv.Protocol;
 /// </remarks>
 /// <param name="settings">The time limits.</param>
 /// <param name="hasWritesInFlight">Whether any write that may be for an ordinary key awaits its response.</param>
-/// <param name="arrivedAt">When the client began to use its current data center.</param>
-internal sealed class Failback(ClientSettings settings, Func<bool> hasWritesInFlight, long arrivedAt)
+internal sealed class Failback(ClientSettings settings, Func<bool> hasWritesInFlight)
 {
     private const int MaximumDoublings = 5;
 
@@ -31,9 +30,6 @@ internal sealed class Failback(ClientSettings settings, Func<bool> hasWritesInFl
 
     public bool IsPausing => _pausedAt is not null;
 
-    /// <summary>The time up to which a link's data center is known to have all writes that the client has made elsewhere.</summary>
-    public long? WatermarkOf(DataCenterPoll target, long now) => target.CaughtUpThrough(millisecondsAway: now - arrivedAt);
-
     /// <summary>Returns true if the client must move now.</summary>
     /// <param name="target">The most advanced link to the target; null while the target is unavailable.</param>
     /// <param name="now">The current time.</param>
@@ -47,7 +43,7 @@ internal sealed class Failback(ClientSettings settings, Func<bool> hasWritesInFl
 
         _availableSince ??= now;
         if (IsPausing) return AdvancePause(target, now);
-        if (IsStable(now) && now - WatermarkOf(target, now) <= _lagLimit) _pausedAt = now;
+        if (IsStable(now) && now - target.CaughtUpThrough <= _lagLimit) _pausedAt = now;
         return false;
     }
 
@@ -56,7 +52,7 @@ internal sealed class Failback(ClientSettings settings, Func<bool> hasWritesInFl
     /// be recent enough unless the client asks for new ones.
     /// </summary>
     public bool NeedsNewerWatermark(DataCenterPoll target, long now) =>
-        IsStable(now) && target.Obstacle.Length == 0 && WatermarkOf(target, now) is not null;
+        IsStable(now) && target.Obstacle.Length == 0 && target.CaughtUpThrough is not null;
 
     /// <summary>Why the client has not moved, as a clause.</summary>
     /// <param name="name">The target's name.</param>
@@ -73,7 +69,7 @@ internal sealed class Failback(ClientSettings settings, Func<bool> hasWritesInFl
     private bool AdvancePause(DataCenterPoll target, long now)
     {
         _drainedAt = hasWritesInFlight() ? null : _drainedAt ?? now;
-        if (WatermarkOf(target, now) > _drainedAt + RoundingMilliseconds) return true;
+        if (target.CaughtUpThrough > _drainedAt + RoundingMilliseconds) return true;
         if (now - _pausedAt < _pauseLimit) return false;
         _doublings = Math.Min(_doublings + 1, MaximumDoublings);
         Restart();

@@ -5,7 +5,7 @@ namespace AkkaKv.Protocol;
 
 /// <summary>The span of a sampled W3C trace on whose behalf a request is sent.</summary>
 /// <remarks>
-/// It is encoded as field 2047 at the start of any request, so it travels over lanes and in HTTP batches, and earlier releases skip it.
+/// It is encoded as field 2047 at the start of any request, so it travels over lanes and in HTTP batches.
 /// Field 2046 follows if there is a <see cref="State"/>.
 /// </remarks>
 internal sealed record TraceParent(ActivityTraceId TraceId, ActivitySpanId SpanId)

@@ -27,7 +27,7 @@ internal sealed class PacedKeys(TimeProvider time)
     public static bool BeginsPacing(ClientReply reply) =>
         reply is WriteDone { Siblings: >= ManySiblings } or Found { Versions.Length: >= ManyReadSiblings } or TooManySiblings;
 
-    /// <summary>True if a response shows that its key is paced. Old nodes do not set the flag, so their sibling counts are used.</summary>
+    /// <summary>True if a response shows that its key is paced, or that pacing begins.</summary>
     public static bool IsEvidence(ClientReply reply) => reply.IsPaced || reply is Overloaded { IsForOneKey: true } || BeginsPacing(reply);
 
     public void Observe(Token token, ClientReply reply)

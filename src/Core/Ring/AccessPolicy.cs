@@ -93,7 +93,7 @@ internal sealed record AccessPolicy(AccessMode Mode, ImmutableArray<AccessUser> 
 
     public static AccessPolicy Empty { get; } = new(AccessMode.Off, []);
 
-    /// <summary>Empty until the upgrade to 0.3.0 is finalized, because earlier releases would ignore and drop the entries.</summary>
+    /// <summary>The client certificates that are no longer accepted.</summary>
     public CertificateRevocations Revocations { get; init; } = CertificateRevocations.None;
 
     public bool IsEmpty => Mode == AccessMode.Off && Users.IsEmpty && Revocations.IsEmpty;

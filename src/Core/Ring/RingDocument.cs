@@ -146,8 +146,8 @@ public sealed record RingDocument
     public required ImmutableArray<Partition> Partitions { get; init; }
 
     /// <summary>
-    /// N: the target number of owners per partition, across all data centers. The actual number may differ if the ring requires
-    /// <see cref="NodeFeature.WantedReplicas"/>.
+    /// N: the target number of owners per partition, across all data centers. The actual number differs while there are too few nodes,
+    /// and while data is being copied.
     /// </summary>
     public required int Replicas { get; init; }
 
@@ -196,9 +196,12 @@ public sealed record RingDocument
     internal PartitionSizing PartitionSizing { get; init; }
 
     /// <summary>
-    /// The features that every node must support, in ascending order. Features are never removed, and unknown values are preserved.
+    /// The ring's version and the facts about its keys, in ascending order. Features are never removed, and unknown values are preserved.
     /// </summary>
     public ImmutableArray<NodeFeature> Features { get; init; } = [];
+
+    /// <summary>The version for which the cluster was founded or last finalized.</summary>
+    internal ClusterVersion Version => ClusterVersions.Of(Features);
 
     /// <summary>True if partitions that could not be redirected connect the cells of the latest plan.</summary>
     internal bool NeedsRegrouping { get; init; }
@@ -229,4 +232,8 @@ public sealed record RingDocument
     /// <summary>Returns this ring with an additional required feature.</summary>
     public RingDocument Needing(NodeFeature feature) =>
         Features.Contains(feature) ? this : this with { Features = [.. Features.Append(feature).Order()] };
+
+    /// <summary>Returns this ring with at least the given version.</summary>
+    internal RingDocument WithVersion(ClusterVersion version) =>
+        this with { Features = [.. Features.Union(ClusterVersions.FeaturesOf(version)).Order()] };
 }

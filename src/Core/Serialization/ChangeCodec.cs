@@ -29,11 +29,6 @@ internal static class ChangeCodec
 
     public static ChangeBatch FromWire(Wire.ChangeBatch wire) => new([.. wire.Changes.Select(FromWire)], wire.Through);
 
-    public static Wire.ChangeReplay ToWire(ChangeReplay request) =>
-        new() { Prefix = Wrap(request.Prefix), After = request.After, From = Wrap(request.From) };
-
-    public static ChangeReplay FromWire(Wire.ChangeReplay wire) => new(wire.Prefix.Memory, wire.After, wire.From.Memory);
-
     public static Wire.ChangeRead ToWire(ChangeRead request) => new()
     {
         Prefix = Wrap(request.Prefix),

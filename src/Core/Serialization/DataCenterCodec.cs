@@ -19,14 +19,12 @@ internal static class DataCenterCodec
             Obstacle = status.Obstacle,
         };
         if (status.CaughtUpThrough is { } time) wire.CaughtUpThrough = time;
-        if (status.DowntimeMilliseconds is { } downtime) wire.DowntimeMilliseconds = (ulong)downtime;
         return wire;
     }
 
     public static DataCenterStatus FromWire(Wire.DataCenterStatus wire) =>
         new(wire.DataCenter, wire.IsServing, wire.HasCaughtUpThrough ? wire.CaughtUpThrough : null)
         {
-            DowntimeMilliseconds = wire.HasDowntimeMilliseconds ? checked((long)wire.DowntimeMilliseconds) : null,
             Replicas = checked((int)wire.Replicas),
             Obstacle = wire.Obstacle,
         };

@@ -82,15 +82,15 @@ internal static class FailureCodec
             DataCenter = wire.Text,
             Level = new Consistency(wire.Level),
             Cause = wire.Version,
-            CauseCode = CauseCodeOf(wire, wire.Version),
-            Outage = wire.Outage.Length > 0 ? wire.Outage : LegacyErrors.OutageIn(wire.Version),
+            CauseCode = (CauseCode)wire.CauseCode,
+            Outage = wire.Outage,
         },
         Kind.Timeout => new RequestTimeout((int)wire.First, (int)wire.Second)
         {
             DataCenter = wire.Text,
             Level = new Consistency(wire.Level),
             Cause = wire.Version,
-            CauseCode = CauseCodeOf(wire, wire.Version),
+            CauseCode = (CauseCode)wire.CauseCode,
             IsOverdue = wire.IsOverdue,
         },
         Kind.Overloaded when wire.Second == 1 => new TooManyLogins(TimeSpan.FromMilliseconds(wire.First)),
@@ -103,7 +103,7 @@ internal static class FailureCodec
         Kind.BadContext => new BadContext(wire.Text),
         Kind.BadRequest when wire.First == 1 => new Unauthorized(wire.Text),
         Kind.BadRequest when wire.First == 2 => new Forbidden(wire.Text),
-        Kind.BadRequest => new BadRequest(wire.Text) { CauseCode = CauseCodeOf(wire, wire.Text) },
+        Kind.BadRequest => new BadRequest(wire.Text) { CauseCode = (CauseCode)wire.CauseCode },
         Kind.PreconditionFailed => new PreconditionFailed(wire.Text, wire.Version) { IsRecorded = wire.First == 1 },
         Kind.VersionMismatch => new VersionMismatch(wire.Text, wire.Version) { IsRecorded = wire.First == 1 },
         Kind.NotReady when wire.First == 1 => new DiskFull(wire.Version),
@@ -132,7 +132,4 @@ internal static class FailureCodec
         // A failure added by a newer release. Its meaning is unknown, but the caller must learn that the request failed.
         _ => new NotReady($"it returned failure kind {(int)wire.Kind}, which this release does not recognize"),
     };
-
-    private static CauseCode CauseCodeOf(Wire.Failure wire, string cause) =>
-        wire.CauseCode != 0 ? (CauseCode)wire.CauseCode : LegacyErrors.CodeOf(cause);
 }

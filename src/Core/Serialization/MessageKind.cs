@@ -202,7 +202,7 @@ public enum MessageKind
     HoldingsReport = 92,
 
     /// <summary>
-    /// An <see cref="Protocol.Add"/> with a time to live. Older nodes reject an unknown kind, but would ignore a new field.
+    /// An <see cref="Protocol.Add"/> with a time to live.
     /// </summary>
     AddWithExpiry = 100,
 
@@ -227,8 +227,7 @@ public enum MessageKind
     /// <summary><see cref="Protocol.ChangeBatch"/>.</summary>
     ChangeBatch = 153,
 
-    /// <summary><see cref="Protocol.ChangeReplay"/>.</summary>
-    ChangeReplay = 154,
+    // 154 is retired.
 
     /// <summary><see cref="Protocol.ChangeRead"/>.</summary>
     ChangeRead = 155,

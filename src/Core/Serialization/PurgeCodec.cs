@@ -52,7 +52,7 @@ internal static class PurgeCodec
             [.. wire.Replicas.Zip(wire.Epochs, (replica, epoch) => new VersionActor(new ReplicaId(replica), epoch))])
         : throw new InvalidDataException("the lists of replicas and epochs differ in length");
 
-    /// <summary>Omits the floor of a partition without purged strong keys, which matches older releases.</summary>
+    /// <summary>Omits the floor of a partition without purged strong keys.</summary>
     internal static Wire.RegisterFloor? ToWire(RegisterFloor floor) =>
         floor == default ? null : new Wire.RegisterFloor { Round = floor.Round, Stamp = floor.Stamp, Revision = floor.Revision };
 

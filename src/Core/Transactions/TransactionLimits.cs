@@ -15,7 +15,7 @@ internal static class TransactionLimits
     /// <summary>How long a caller waits for a node that runs a large request. The node fails it sooner if it makes no progress.</summary>
     public static TimeSpan LongestRun => Transact.RetryWindow;
 
-    /// <summary>True if the request may outlast its timeout. Releases before 0.3.0 reject exactly these requests.</summary>
+    /// <summary>True if the request may outlast its timeout.</summary>
     public static bool IsLarge(Transact request) =>
         request.Conditions.Length > SmallEntries || request.Operations.Length > SmallEntries
         || BytesOf(request) > SmallBytes || KeyCountAbove(request, SmallEntries) is not null;

@@ -8,13 +8,12 @@ namespace AkkaKv.Protocol;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LaneInbox
 {
-    /// <summary>The largest message that is reassembled: the largest record plus its enclosing message.</summary>
+    /// <summary>The largest record that a write can produce, plus its enclosing message.</summary>
     public const int MaximumMessageBytes = Record.MaximumBytes + 64 * 1024;
 
     /// <summary>
-    /// The limit for a peer that supports <see cref="NodeFeature.MergedRecords"/>. Each owner rejects writes once its record reaches the
-    /// size limit, but partitioned owners can each fill their own copy. The merged record can then be several times larger. Further writes
-    /// cannot grow it.
+    /// The largest message that is reassembled. Each owner rejects writes once its record reaches the size limit, but partitioned owners
+    /// can each fill their own copy. The merged record can then be several times larger. Further writes cannot grow it.
     /// </summary>
     public const int MaximumMergedBytes = 32 * 1024 * 1024;
 

@@ -51,7 +51,7 @@ public sealed record LaneHello(Guid ClusterId, ReplicaId Replica, string Name, u
     /// </summary>
     public ulong Process { get; init; }
 
-    /// <summary>The features that the sender supports beyond the first release.</summary>
+    /// <summary>The version of the sender's release, and the features of its settings and progress.</summary>
     public ImmutableArray<NodeFeature> Features { get; init; } = [];
 
     /// <summary>
@@ -60,7 +60,7 @@ public sealed record LaneHello(Guid ClusterId, ReplicaId Replica, string Name, u
     /// </summary>
     public string Credentials { get; init; } = "";
 
-    /// <summary>True if the connection carries row streams (<see cref="NodeFeature.RowStreams"/>) instead of lane frames.</summary>
+    /// <summary>True if the connection carries row streams instead of lane frames.</summary>
     internal bool OpensStream { get; init; }
 
     /// <summary>The number of the sender's event loops; 0 from a client, or from a release with one lane per peer.</summary>
@@ -69,7 +69,7 @@ public sealed record LaneHello(Guid ClusterId, ReplicaId Replica, string Name, u
     /// <summary>In the hello of a connection, the index of the event loop whose frames it carries.</summary>
     internal int Loop { get; init; }
 
-    /// <summary>The sender's monotonic clock in milliseconds; 0 from a client, or from a release before 0.4.0.</summary>
+    /// <summary>The sender's monotonic clock in milliseconds; 0 from a client.</summary>
     internal long SentAt { get; init; }
 
     /// <summary>Describes the sender. Omits the credentials and the session number, which are secrets.</summary>
@@ -125,7 +125,7 @@ public sealed record LaneWelcome(ulong Session, LaneHello Self) : IProtocolMessa
     /// <summary>True if the recipient is a client and the responding node belongs to a development cluster.</summary>
     internal bool IsDevelopment { get; init; }
 
-    /// <summary>The hello's <see cref="LaneHello.SentAt"/>; 0 from a release before 0.4.0.</summary>
+    /// <summary>The hello's <see cref="LaneHello.SentAt"/>.</summary>
     internal long Echo { get; init; }
 }
 

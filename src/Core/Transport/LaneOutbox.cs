@@ -95,11 +95,6 @@ public sealed class LaneOutbox
     /// <summary>The number of messages sent in all sessions. Each chunk of a large message counts as one.</summary>
     internal long SentMessages { get; private set; }
 
-    /// <summary>
-    /// The largest message that the peer reassembles: <see cref="LaneInbox.MaximumMessageBytes"/>, unless its features allow more.
-    /// </summary>
-    public int MessageLimitBytes { get; private set; } = LaneInbox.MaximumMessageBytes;
-
     /// <summary>The session that the peer has accepted; 0 while the lane is closed.</summary>
     public ulong Session { get; private set; }
 
@@ -107,12 +102,8 @@ public sealed class LaneOutbox
     public bool IsOpen => Session != 0;
 
     /// <summary>Starts a session with an empty window.</summary>
-    public void Open(ulong session) => Open(session, []);
-
-    /// <summary>Starts a session with a peer that has these features.</summary>
-    public void Open(ulong session, ImmutableArray<NodeFeature> features)
+    public void Open(ulong session)
     {
-        MessageLimitBytes = features.Contains(NodeFeature.MergedRecords) ? LaneInbox.MaximumMergedBytes : LaneInbox.MaximumMessageBytes;
         Session = session;
         _inFlight.Clear();
         _windowUsed = 0;
@@ -147,7 +138,7 @@ public sealed class LaneOutbox
     /// <param name="ringEpoch">The epoch of the ring used to route the message. Defaults to the current ring at send time.</param>
     /// <returns>
     /// False if the message was not queued: the lane is closed, its queue is full, or the message is larger than the peer reassembles
-    /// (<see cref="MessageLimitBytes"/>).
+    /// (<see cref="LaneInbox.MaximumMergedBytes"/>).
     /// </returns>
     public bool TryEnqueue(ulong number, MessageKind kind, ReadOnlyMemory<byte> body, long deadline, long ringEpoch = long.MaxValue) =>
         TryEnqueue(number, new MessageBody(kind, body), deadline, ringEpoch);
@@ -156,7 +147,7 @@ public sealed class LaneOutbox
     internal bool TryEnqueue(ulong number, in MessageBody body, long deadline, long ringEpoch = long.MaxValue)
     {
         var bytes = QueuedSizeOf(body.MaximumBytes);
-        var limit = body.Kind == MessageKind.Transact ? TransactionLimits.MaximumRequestBytes : MessageLimitBytes;
+        var limit = body.Kind == MessageKind.Transact ? TransactionLimits.MaximumRequestBytes : LaneInbox.MaximumMergedBytes;
         if (!IsOpen || body.MaximumBytes > limit || bytes > _settings.QueueBytes - QueuedBytes) return false;
         // A withdrawal must not affect a later write with the same number.
         if (_isWithdrawn is not null && IsWrite(body.Kind) && !_isWithdrawn.TryAdd(number, false)) ExpireWithdrawn();

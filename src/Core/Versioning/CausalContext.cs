@@ -53,7 +53,7 @@ public enum ContextVerdict
 /// Layout: version (1 byte, 1); key token (8 bytes, little-endian); then as varints the purge number, the number of entries, and for each
 /// entry the index of the replica in the ring's list of members, epoch and counter; optionally <see cref="CausalContext.OwnDot"/> in the
 /// form of an entry; then the first 8 bytes of HMAC-SHA-256 over everything before. The index 2^32 - 1 denotes
-/// <see cref="VersionActor.Restore"/>. Nodes of earlier releases ignore the optional dot, so their write keeps that version as a sibling.
+/// <see cref="VersionActor.Restore"/>.
 /// </remarks>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 [EditorBrowsable(EditorBrowsableState.Never)]

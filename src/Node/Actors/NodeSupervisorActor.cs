@@ -219,7 +219,6 @@ internal sealed class NodeSupervisorActor : ReceiveActor
         // Each lane advertises the port that is set here, so none may exist yet.
         Invariant.Assert(!Context.GetChildren().Any(LanePeer.IsLane));
         var settings = _node.Settings;
-        if (!settings.HasLaneDoor) return;
         try
         {
             _listener = new LaneListener(

@@ -49,6 +49,12 @@ internal sealed class NodeContext(NodeSettings settings, ReplicaId self, ClockMo
         set => _ring = value;
     }
 
+    /// <summary>Has the node's ring instead of <see cref="Ring"/> while its version is too old to be served.</summary>
+    public UpgradeHold Hold { get; } = new(self, time);
+
+    /// <summary>The ring on whose successor this node votes: the current one, or the held one.</summary>
+    public Ring? VotingRing => _ring ?? Hold.Ring;
+
     /// <summary>Connects the components that outlive the actor system to the host's log.</summary>
     public void UseLoggers(ILoggerFactory host)
     {

@@ -53,8 +53,8 @@ internal sealed class NodeEvents
         var (oldCount, newCount) = (before.Document.Partitions.Length, ring.Document.Partitions.Length);
         if (newCount > oldCount) Add("partitions-split", $"The {oldCount} partitions were split into {newCount}");
         if (newCount < oldCount) Add("partitions-merged", $"The {oldCount} partitions were merged into {newCount}");
-        if (UpgradeLevel.Of(ring.Document) is { } level && level != UpgradeLevel.Of(before.Document))
-            Add("upgrade-finalized", $"The upgrade to version {level.Version} was finalized");
+        if (ring.Document.Version > before.Document.Version)
+            Add("upgrade-finalized", $"The upgrade to version {ClusterVersions.NameOf(ring.Document.Version)} was finalized");
         AddRuleChanges(before.Document.ConflictRules, ring.Document.ConflictRules);
     }
 

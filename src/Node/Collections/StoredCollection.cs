@@ -27,7 +27,7 @@ internal sealed class StoredCollection
         _pages = new PageSet(source, head.Id, head.LastPage, PageHome.Of(key, policy.Partitions, head.Root.Measure().Bytes));
 
         // Lists and streams change at their ends, where consecutive changes share pages without buffers.
-        var isBuffered = head.IsBuffered || (policy.MayBuffer && type is not (CollectionType.List or CollectionType.Stream));
+        var isBuffered = head.IsBuffered || type is not (CollectionType.List or CollectionType.Stream);
         Tree = new PagedTree(head.Root, _pages, isBuffered)
         {
             RootBufferBytes = policy.DefersFlush ? DeferredPages * policy.PageBytes : TreeFlusher.BufferBytesOf(policy.PageBytes),

@@ -15,7 +15,7 @@ namespace AkkaKv.Node;
 /// when it is null. Properties are written in declaration order, which the CLI preserves in its generic output.
 /// </para>
 /// <para>
-/// Deserialization requires nothing, because older nodes send fewer fields. Properties use <c>set</c> instead of <c>init</c> because the
+/// Deserialization requires nothing, because the fields depend on the release. Properties use <c>set</c> instead of <c>init</c> because the
 /// source generator overwrites the initializer of an <c>init</c> property with null when the field is missing.
 /// </para>
 /// <para>Bytes that are valid UTF-8 are written as a string. Other bytes are written as base64, with <c>64</c> appended to the name.</para>

@@ -13,7 +13,7 @@ internal sealed record ClientsResponse
     [Description("The keys that requests name most often, except those that the caller may not read.")]
     public IReadOnlyList<HotKeyInfo> HotKeys { get; set; } = [];
 
-    [Description("The members that did not respond, or run an earlier release.")]
+    [Description("The members that did not respond.")]
     public IReadOnlyList<string> MissingNodes { get; set; } = [];
 }
 

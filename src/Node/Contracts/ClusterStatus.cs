@@ -26,7 +26,6 @@ internal sealed record ClusterStatus
     [Description("What the node needs before it can form or join a ring.")]
     public string? WaitingFor { get; set; }
 
-    [Description("Absent if the responding node runs a release before 0.5.0.")]
     public HealthInfo? Health { get; set; }
 
     public string? ClusterId { get; set; }
@@ -81,10 +80,10 @@ internal sealed record ClusterStatus
     [Description("Absent if no index is declared.")]
     public IReadOnlyList<IndexInfo>? Indexes { get; set; }
 
-    [Description("Absent if the autoscaler is off, has not reported yet, or runs on an older release.")]
+    [Description("Absent if the autoscaler is off, or has not reported yet.")]
     public AutoscalerInfo? Autoscaler { get; set; }
 
-    [Description("Absent if the responding node runs a release before 0.3.0.")]
+    [Description("Absent if the responding node has no ring.")]
     public UpgradeStatus? Upgrade { get; set; }
 
     [Description("How many more nodes in this data center can fail before a key becomes unavailable. A read-only node counts only for "
@@ -95,9 +94,6 @@ internal sealed record ClusterStatus
 
     [Description("Present only if the cluster has strong keys.")]
     public int? PartitionsWithoutMajority { get; set; }
-
-    [Description("The findings as plain sentences, for older clients.")]
-    public IReadOnlyList<string>? Findings { get; set; }
 
     [Description("Conditions that need an operator's attention, most urgent first.")]
     public IReadOnlyList<FindingInfo>? AllFindings { get; set; }

@@ -21,7 +21,6 @@ internal sealed record MemberCompactionInfo
     public const string Done = "done";
     public const string Failed = "failed";
     public const string Unreachable = "unreachable";
-    public const string Unsupported = "unsupported";
 
     public string Name { get; set; } = "";
 
@@ -29,8 +28,8 @@ internal sealed record MemberCompactionInfo
     public string? DataCenter { get; set; }
 
     [Description(
-        "idle (no run since the member started), purging, waiting (for the other members' purges), compacting, done, failed, "
-        + "unreachable or unsupported (an older release).")]
+        "idle (no run since the member started), purging, waiting (for the other members' purges), compacting, done, failed "
+        + "or unreachable.")]
     public string State { get; set; } = Idle;
 
     [Description(

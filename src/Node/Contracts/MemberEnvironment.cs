@@ -2,7 +2,7 @@ using System.ComponentModel;
 
 namespace AkkaKv.Node;
 
-[Description("The node's process. Older releases do not report it.")]
+[Description("The node's process.")]
 internal sealed record ProcessInfo
 {
     [Description("The AkkaKv version.")]
@@ -17,10 +17,10 @@ internal sealed record ProcessInfo
     [Description("The number of CPUs that are available to the process.")]
     public int CpuCount { get; set; }
 
-    [Description("The CPUs that count as full utilization: the container's limit or request, or cpuCount. Older releases omit it.")]
+    [Description("The CPUs that count as full utilization: the container's limit or request, or cpuCount.")]
     public double? CpuAllowance { get; set; }
 
-    [Description("The busy fraction of the busiest event loop in the last few seconds. Older releases omit it.")]
+    [Description("The busy fraction of the busiest event loop in the last few seconds.")]
     public double? LoopUtilization { get; set; }
 
     [Description("The resident memory of the process.")]
@@ -30,7 +30,7 @@ internal sealed record ProcessInfo
     public long MemoryLimitBytes { get; set; }
 }
 
-[Description("The node's certificates and exposed listeners. Older releases do not report them.")]
+[Description("The node's certificates and exposed listeners.")]
 internal sealed record SecurityInfo
 {
     public IReadOnlyList<CertificateInfo> Certificates { get; set; } = [];

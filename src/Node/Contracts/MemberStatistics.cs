@@ -169,7 +169,7 @@ internal sealed record LoadInfo
     public IReadOnlyList<HotKeyInfo> HotKeys { get; set; } = [];
 }
 
-[Description("The throughput and latency of reads or writes. Older releases report only p99.")]
+[Description("The throughput and latency of reads or writes.")]
 internal sealed record RequestRateInfo
 {
     public double PerSecond { get; set; }

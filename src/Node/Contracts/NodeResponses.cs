@@ -25,10 +25,10 @@ internal sealed record HintsResponse
 
     public long LimitBytes { get; set; }
 
-    [Description("The memory that the hints take. Older releases report 0.")]
+    [Description("The memory that the hints take.")]
     public long MemoryBytes { get; set; }
 
-    [Description("The memory above which hints are collapsed into ranges. Older releases report 0.")]
+    [Description("The memory above which hints are collapsed into ranges.")]
     public long MemoryLimitBytes { get; set; }
 
     [Description("Members that have not yet reported which hints they store for this node. Until they do, its writes without a context "

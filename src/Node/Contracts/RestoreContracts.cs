@@ -59,19 +59,19 @@ internal sealed record RestoreResponse
     [Description("The token below which all keys have been stored, as 16 hexadecimal digits.")]
     public string? Position { get; set; }
 
-    [Description("For check and begin: whether the request repeats an unfinished restore. Earlier releases omit it, and resume instead.")]
+    [Description("For check and begin: whether the request repeats an unfinished restore.")]
     public bool? IsRepeat { get; set; }
 
-    [Description("For check, and for a worker's begin: the token ranges that earlier runs have stored. Earlier releases omit them.")]
+    [Description("For check, and for a worker's begin: the token ranges that earlier runs have stored.")]
     public IReadOnlyList<RestorePartInfo>? Parts { get; set; }
 
-    [Description("Whether all nodes can keep existing keys, as skipExisting requires. Earlier releases cannot, and omit it.")]
+    [Description("Always true. The CLI of version 0.5.0 needs it to keep existing keys.")]
     public bool ComparesKeys { get; set; }
 
-    [Description("Whether all nodes can store Redis collections. Earlier releases cannot, and omit it.")]
+    [Description("Always true. The CLI of version 0.5.0 needs it to restore Redis collections.")]
     public bool RestoresCollections { get; set; }
 
-    [Description("Whether several workers can share a restore. Earlier releases omit it.")]
+    [Description("Always true. The CLI of version 0.5.0 needs it to share a restore among workers.")]
     public bool SupportsWorkers { get; set; }
 
     [Description("The progress of each worker. Absent unless the restore is shared.")]
@@ -83,7 +83,7 @@ internal sealed record RestoreResponse
     [Description("The lowest revision and fencing token that the cluster issues from now on.")]
     public long RevisionFloor { get; set; }
 
-    [Description("For check: the rules that the cluster has once the restore has begun. Earlier releases omit them.")]
+    [Description("For check: the rules that the cluster has once the restore has begun.")]
     public IReadOnlyList<RuleInfo>? Rules { get; set; }
 
     [Description("When a restore finishes: the backup's users that this request has added.")]
@@ -131,7 +131,7 @@ internal sealed record RestoreChunkResponse
     [Description("One of those keys. Bytes that are not valid UTF-8 are replaced.")]
     public string? ConflictingKey { get; set; }
 
-    [Description("All of those keys, in base64, except the undecided ones. Absent if none. Earlier releases omit it.")]
+    [Description("All of those keys, in base64, except the undecided ones. Absent if none, and from version 0.5.0.")]
     public IReadOnlyList<string>? Conflicts64 { get; set; }
 
     [Description("The conflicting keys, in base64, whose collections may have the same elements in different pages. Absent if none.")]

@@ -169,7 +169,7 @@ internal sealed record MoveProgressInfo
 {
     [Description(
         "True if every partition is with its new owners, no member is joining or leaving, and the former owners have deleted their "
-        + "copies. The deletions do not count while a member is down. Absent before release 0.5.0.")]
+        + "copies. The deletions do not count while a member is down.")]
     public bool? IsFinished { get; set; }
 
     [Description("Partition replicas that their new owners have received. A node's count starts over when it restarts.")]

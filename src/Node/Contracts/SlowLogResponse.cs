@@ -13,7 +13,7 @@ internal sealed record SlowLogResponse
 
     public IReadOnlyList<SlowDiskInfo> SlowDisks { get; set; } = [];
 
-    [Description("The members that did not respond, or run an earlier release.")]
+    [Description("The members that did not respond.")]
     public IReadOnlyList<string> MissingNodes { get; set; } = [];
 }
 

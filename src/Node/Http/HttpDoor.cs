@@ -121,6 +121,10 @@ public static class HttpDoor
     /// <summary>Like <see cref="RequireRing"/>, for handlers that also need the node's actors.</summary>
     internal static Ring RequireActiveRing(this NodeParts node) => node.Lifecycle.ActiveRing ?? throw node.NotReadyError();
 
+    /// <summary>Like <see cref="RequireActiveRing"/>, but also returns a held ring (<see cref="UpgradeHold"/>).</summary>
+    internal static Ring RequireVotingRing(this NodeParts node) =>
+        (node.Lifecycle.System is null ? null : node.Context.VotingRing) ?? throw node.NotReadyError();
+
     internal static BadHttpInput NotReadyError(this NodeParts node) => new(WaitingForRing(node));
 
     internal static NotReady WaitingForRing(NodeParts node) => new($"it is waiting for {node.Lifecycle.WaitingFor}");

@@ -38,7 +38,7 @@ internal sealed class KeyState(long now, int valueBytesLimit)
 
     public ReadOnlyMemory<byte> StoredKey { get; set; }
 
-    /// <summary>The stored pages; null on a node without transactions.</summary>
+    /// <summary>The stored pages; null for a key that is not stored.</summary>
     public IPageSource? PageSource { get; set; }
 
     public KeyPages Pages => _pages ??= new KeyPages(PageSource);

@@ -16,7 +16,11 @@ internal sealed class RedisServices(
     public KeyQueues Keys { get; } = new(cluster, scheduler, memory ?? MemoryAccountant.Unlimited());
 
     /// <summary>Commits operations on several keys.</summary>
-    public TransactionEngine? Transactions { get => Keys.Transactions; init => Keys.Transactions = value; }
+    public TransactionEngine Transactions
+    {
+        get => Keys.Transactions ?? throw new InvalidOperationException("There is no transaction engine.");
+        init => Keys.Transactions = value;
+    }
 
     /// <summary>The blocked commands. Used only on the first loop.</summary>
     public KeyWaiters Waiters { get => field ?? throw new InvalidOperationException("There are no watches."); init; }
@@ -24,12 +28,10 @@ internal sealed class RedisServices(
     /// <summary>Null if all commands run on this node.</summary>
     public CommandForwarder? Forwarder { get; set; }
 
-    public bool HasTransactions => Transactions?.IsSupported == true;
+    public bool HasVectorReads => ReadKeys.IsSupported(cluster.Ring);
 
-    public bool HasVectorReads => HasTransactions && ReadKeys.IsSupported(cluster.Ring, cluster.AllNodesSupport);
-
-    /// <summary>True if a connection's commands on different keys keep their order, which needs transactions.</summary>
-    public bool OrdersPipelines { get => field && HasTransactions; init; } = true;
+    /// <summary>True if a connection's commands on different keys keep their order.</summary>
+    public bool OrdersPipelines { get; init; } = true;
 
     public ScriptService Scripts { get => field ?? throw new InvalidOperationException("There is no script service."); init; }
 

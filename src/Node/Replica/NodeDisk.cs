@@ -177,6 +177,7 @@ internal sealed class NodeDisk : IAsyncDisposable
         };
         var stores = new List<IStorageEngine>();
         var keyIndexes = new KeyIndex?[directory.Stores];
+        var servedRing = ring is null || UpgradeHold.Applies(ring) ? null : ring;
         try
         {
             for (var index = 0; index < directory.Stores; index++)
@@ -193,7 +194,7 @@ internal sealed class NodeDisk : IAsyncDisposable
                     var keys = keyIndexes[storeIndex] = new KeyIndex(entries, directory.StoreIds[storeIndex])
                     {
                         VerifiedTime = () => node.Clocks.VerifiedMilliseconds,
-                        StoresExpiry = () => (node.Ring?.Document ?? ring) is { } known && GatedFeature.IndexedExpiry.IsEnabledIn(known),
+                        StoresExpiry = () => servedRing is not null || node.Ring is not null,
                     };
                     keys.Declare(ring is null ? [] : ExpiryIndex.WithDeclared(ring));
                     var notes = new StoreNotes(leaves.ElementAtOrDefault(storeIndex), keys);
@@ -211,7 +212,7 @@ internal sealed class NodeDisk : IAsyncDisposable
                 Leaves = [.. leaves],
                 LastChanges = budget.KeepsLastChanges ? new LastChanges(leaves[0].Shape) : null,
             };
-            disk.OpenChangeLog(ring, time);
+            disk.OpenChangeLog(servedRing, time);
             disk.StartKeyIndexes([.. keyIndexes.OfType<KeyIndex>()]);
             return disk;
         }
@@ -280,7 +281,7 @@ internal sealed class NodeDisk : IAsyncDisposable
         }
 
         _keyIndexWorker?.Dispose();
-        // Older releases cannot read the notes in the commit log, and would otherwise rebuild their Merkle trees after a rollback.
+        // The next start then needs no notes from the commit log.
         foreach (var leaves in isClean ? Leaves : []) leaves.Keep();
         foreach (var leaves in Leaves) leaves.Close();
         return isClean;

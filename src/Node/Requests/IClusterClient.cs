@@ -27,9 +27,6 @@ internal interface IClusterClient
     /// <summary>The first event loop.</summary>
     EventLoop Loop { get; }
 
-    /// <summary>Whether every member supports a feature.</summary>
-    bool AllNodesSupport(NodeFeature feature);
-
     /// <summary>
     /// Sends a request to a router of this node, and completes on the calling event loop. It never throws, and it does not check access
     /// rights.

@@ -8,7 +8,6 @@ internal sealed record AddressSettings(
     int PublicPort,
     string HttpHost,
     int HttpPort,
-    bool HasLaneDoor,
     int LanePort,
     int PublicLanePort)
 {
@@ -25,7 +24,6 @@ internal sealed record AddressSettings(
             PublicPort: read.Number("akkakv.remote.public-port", 0, 65535),
             HttpHost: read.Host("akkakv.http.host"),
             HttpPort: read.Number("akkakv.http.port", 0, 65535),
-            HasLaneDoor: read.Switch("akkakv.lanes.connections"),
             LanePort: read.Number("akkakv.lanes.port", 0, 65535),
             PublicLanePort: read.Number("akkakv.lanes.public-port", 0, 65535));
     }
@@ -37,7 +35,7 @@ internal sealed record AddressSettings(
         [
             ("akkakv.remote.port", RemoteHost, RemotePort),
             ("akkakv.http.port", HttpHost, HttpPort),
-            ("akkakv.lanes.port", RemoteHost, HasLaneDoor ? LanePort : 0),
+            ("akkakv.lanes.port", RemoteHost, LanePort),
             ("akkakv.metrics.port", HttpHost, metricsPort),
             ("akkakv.redis.port", redis?.Host ?? "", redis?.Port ?? 0),
         ];

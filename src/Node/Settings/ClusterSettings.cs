@@ -51,9 +51,6 @@ public sealed record ClusterSettings
     /// <summary>How long a member may be down before it is replaced automatically; null for never.</summary>
     internal TimeSpan? ReplaceAfter { get; init; }
 
-    /// <summary>True if the first ring is finalized, provided that all of its members run this release.</summary>
-    internal bool StartsFinalized { get; init; }
-
     /// <summary>True if the first ring enforces access control, although it has no users yet.</summary>
     internal bool StartsEnforced { get; init; }
 
@@ -91,7 +88,6 @@ public sealed record ClusterSettings
             AutoCommit = read.Switch("akkakv.cluster.auto-commit"),
             IsDevelopment = read.Switch("akkakv.cluster.development"),
             ReplaceAfter = ReadReplaceAfter(read),
-            StartsFinalized = read.Switch("akkakv.cluster.start-finalized"),
             StartsEnforced = read.Switch("akkakv.cluster.start-enforced"),
         };
         if (!BitOperations.IsPow2(settings.Partitions))

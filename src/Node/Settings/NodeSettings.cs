@@ -41,7 +41,6 @@ public sealed record NodeSettings
         Cluster = ClusterSettings.Read(read);
         ValueBytesLimit = (int)read.Bytes("akkakv.limits.value-bytes", 1, 1024 * 1024);
         SiblingLimits = SiblingLimits.Read(read);
-        AllowsTransactions = read.Switch("akkakv.transactions");
         CollectionPageBytes = (int)read.Bytes("akkakv.trials.collection-page-bytes", 96, 4096);
         MinimumFencingToken = read.LongNumber("akkakv.locks.minimum-token", 1, 1L << 52);
         RequestsInFlight = read.Number("akkakv.limits.requests-in-flight", 1, 1_000_000);
@@ -155,9 +154,6 @@ public sealed record NodeSettings
     /// <summary>The limits on the number and total size of a key's siblings.</summary>
     internal SiblingLimits SiblingLimits { get; }
 
-    /// <summary>False to prevent the cluster's first transaction, after which earlier releases cannot run.</summary>
-    internal bool AllowsTransactions { get; }
-
     /// <summary>The size above which a page of a collection is split.</summary>
     internal int CollectionPageBytes { get; }
 
@@ -187,9 +183,6 @@ public sealed record NodeSettings
 
     /// <summary>The number of event loop threads that handle requests. Each serves the keys of a subset of the stores.</summary>
     public int Loops { get; }
-
-    /// <summary>True if lanes use dedicated TCP connections; false if they use Akka messages.</summary>
-    public bool HasLaneDoor => _addresses.HasLaneDoor;
 
     /// <summary>The lane listener's port; 0 chooses a free one.</summary>
     public int LanePort => _addresses.LanePort;

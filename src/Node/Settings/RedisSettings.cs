@@ -57,9 +57,6 @@ public sealed record RedisSettings
     /// <summary>True if a connection's commands on different keys take effect in the order in which they were sent.</summary>
     public bool OrdersPipelines { get; init; } = true;
 
-    /// <summary>Whether writes of a key that several nodes are changing at once run on one node.</summary>
-    public bool ForwardsContendedWrites { get; init; } = true;
-
     /// <summary>The limits of Lua scripts.</summary>
     public required ScriptSettings Scripts { get; init; }
 
@@ -98,7 +95,6 @@ public sealed record RedisSettings
             ChannelPrefix = read.Text("akkakv.redis.prefix").Replace(DatabaseNumber, "channels", StringComparison.Ordinal),
             KeysLimit = read.Number("akkakv.redis.keys-limit", 1_000, 10_000_000),
             OrdersPipelines = read.Switch("akkakv.redis.ordered-pipelines"),
-            ForwardsContendedWrites = read.Switch("akkakv.redis.forward-contended-writes"),
             Scripts = ScriptSettings.Read(read),
         };
         return port is null ? null : settings;

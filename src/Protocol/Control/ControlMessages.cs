@@ -31,7 +31,7 @@ public sealed record RingQuery(MemberCard Card) : IControlMessage;
 /// <summary>A node's ring.</summary>
 /// <param name="Card">The sender.</param>
 /// <param name="Ring">Its decided ring, encoded; empty if it has none.</param>
-/// <param name="ConnectedMembers">Always 0. An earlier release stops if a node of another cluster reports more than its own.</param>
+/// <param name="ConnectedMembers">Always 0. It is part of the wire format.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RingAnswer(MemberCard Card, byte[] Ring, int ConnectedMembers) : IControlMessage;

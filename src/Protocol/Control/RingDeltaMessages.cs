@@ -1,6 +1,6 @@
 namespace AkkaKv.Protocol;
 
-// The messages that replace whole rings with hashes and deltas. They are sent only to nodes with NodeFeature.RingDeltas.
+// The messages that replace whole rings with hashes and deltas.
 
 /// <summary>Identifies a decided ring.</summary>
 /// <param name="ClusterId">Its cluster, as 16 bytes.</param>

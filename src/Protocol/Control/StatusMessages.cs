@@ -18,8 +18,7 @@ public sealed record NodeReportQuery(bool WithHistory) : IControlMessage;
 public sealed record NodeReport(ulong Replica, byte[] Json) : IControlMessage;
 
 /// <summary>
-/// Requests the progress of a member's forced compaction. The response is a <see cref="NodeReport"/> with that progress. Requires
-/// <see cref="NodeFeature.Reclaim"/>.
+/// Requests the progress of a member's forced compaction. The response is a <see cref="NodeReport"/> with that progress.
 /// </summary>
 /// <param name="Run">The run to start, if the member is idle and its latest run has a lower number; 0 starts none.</param>
 [Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
@@ -27,8 +26,7 @@ public sealed record NodeReport(ulong Replica, byte[] Json) : IControlMessage;
 public sealed record CompactionQuery(long Run) : IControlMessage;
 
 /// <summary>
-/// Asks a member about its clients, slow requests or keys. The response is a <see cref="NodeReport"/>. Requires
-/// <see cref="NodeFeature.Version030"/>.
+/// Asks a member about its clients, slow requests or keys. The response is a <see cref="NodeReport"/>.
 /// </summary>
 /// <param name="Topic">Selects the form of the question and of the response.</param>
 /// <param name="Json">The question.</param>

@@ -34,7 +34,7 @@ public sealed class ControlSerializer : Serializer
         typeof(RingAccept), typeof(RingAccepted), typeof(RingReject), typeof(RingDecided),
         typeof(EpochPrepare), typeof(EpochPromise), typeof(EpochAccept), typeof(EpochAccepted), typeof(EpochReject),
         typeof(MoveReportQuery), typeof(MoveReport), typeof(JoinRequest),
-        typeof(LoadQuery), typeof(LoadReport),
+        typeof(LoadQuery), typeof(RetiredMessage),
         typeof(NodeReportQuery), typeof(NodeReport),
         typeof(CompactionQuery),
         typeof(DiagnosticQuery),

@@ -122,9 +122,7 @@ internal sealed class CollectionSuite(CollectionOptions options, Report report, 
 
     private async Task MeasureThroughAllNodesAsync(AkkaKvServers nodes)
     {
-        var launch = new NodeLaunch(options.Program, "redis.forward-contended-writes = off");
-        await using var local = await RespSuite.StartNodesAsync(launch, Path.Combine(folder, "local"), stop);
-        _targets.AddRange(new(AkkaKv, PortsOf(nodes)), new(Local, PortsOf(local)));
+        _targets.Add(new(AkkaKv, PortsOf(nodes)));
         await MeasureAsync("BullMQ jobs through three nodes", RunJobsAsync, warmsUp: true);
         await MeasureAsync("LPUSH through three nodes", PushAsync, warmsUp: true);
         _targets.Clear();

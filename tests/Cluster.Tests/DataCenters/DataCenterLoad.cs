@@ -27,11 +27,11 @@ internal sealed class DataCenterLoad : IAsyncDisposable
     private volatile int _missedReads;
     private volatile bool _mayFailOver;
 
-    public DataCenterLoad(WanCluster cluster, string home, bool namesHome = false)
+    public DataCenterLoad(WanCluster cluster, string home)
     {
         _cluster = cluster;
         _home = home;
-        _client = cluster.Connect(home, namesHome);
+        _client = cluster.Connect(home);
         _completion = Task.Run(RunAsync);
     }
 

@@ -85,11 +85,10 @@ internal sealed class WanCluster : IAsyncDisposable
     public Task<int[]> WaitForExitAsync(string dataCenter) =>
         Task.WhenAll(NodesIn(dataCenter).Select(node => _nodes[node].WaitForExitAsync(Limit)));
 
-    /// <summary>A client that knows only the addresses of one data center, and optionally its name.</summary>
-    public IAkkaKvClient Connect(string dataCenter, bool namesHome = false) => AkkaKvCluster.Connect(new AkkaKvOptions
+    /// <summary>A client that knows only the addresses of one data center.</summary>
+    public IAkkaKvClient Connect(string dataCenter) => AkkaKvCluster.Connect(new AkkaKvOptions
     {
         Endpoints = [.. NodesIn(dataCenter).Select(node => AddressOf(node).ToString())],
-        DataCenter = namesHome ? dataCenter : null,
         // Nodes that start can occupy all CPUs for longer than the default.
         Timeout = TimeSpan.FromSeconds(20),
     });

@@ -8,36 +8,17 @@ namespace AkkaKv.Cluster.Tests;
 /// <remarks>Builds are cached by commit in the user's local application data, so only the first run on a machine waits for them.</remarks>
 internal static class ReleasedBuild
 {
-    /// <summary>The original release.</summary>
-    public const string First = "72dfee180b61c309f680838130dbaf7ceedb9623";
+    /// <summary>Version 0.5.0, with which this build must work.</summary>
+    public const string Latest = "c5c9e561b7dc1414e6f9e8d572293f19ebadcaee";
 
-    /// <summary>The release that added strong keys, prefix rules and the client without Akka.</summary>
-    public const string Second = "3e6d0d7fdb112215d60cba5b40b5bb468ae4354f";
-
-    /// <summary>The release that added users, watches, ordered listings, backups and the Redis protocol.</summary>
-    public const string Third = "4e8907b746fbfcdea2cbc732ecf1c5eb1d6c63b7";
-
-    /// <summary>The release that added transactions, Redis collections, client certificates and encrypted backups.</summary>
-    public const string Fourth = "e99ae6e8a2e0f23584435ff7164833ec1988d8ae";
-
-    /// <summary>The release that added the finalization of upgrades, cells and rate limits. Its clusters start finalized.</summary>
-    public const string Fifth = "5ec2adf9fd1ea0cfd3f41d6c96466e36921bb943";
-
-    /// <summary>The release that added sibling deltas, stored digests, local backups and clients that stay in their data center.</summary>
-    public const string Sixth = "5b5f64d913d1fdcbaaa43cee8a0aea2dbf6abd9d";
-
-    /// <summary>The release that added counters, sets and maps, feeds, indexes and local purges. It is the first for .NET 11.</summary>
-    public const string Seventh = "c5c9e561b7dc1414e6f9e8d572293f19ebadcaee";
-
-    public const string Latest = Seventh;
-
-    public static readonly string[] All = [First, Second, Third, Fourth, Fifth, Sixth, Seventh];
+    /// <summary>Version 0.4.0, beside which this build must refuse to serve.</summary>
+    public const string Unsupported = "5b5f64d913d1fdcbaaa43cee8a0aea2dbf6abd9d";
 
     private static readonly ConcurrentDictionary<string, Lazy<Task<string>>> Folders = new();
 
     /// <summary>Why the releases cannot be built in this checkout, or null if they can.</summary>
     public static string? SkipReason { get; } = ExternalPrograms.SkipReason("git")
-        ?? (Command.Succeeds("git", "cat-file", "-e", First) ? null : ExternalPrograms.Missing("the releases (git fetch --unshallow)"));
+        ?? (Command.Succeeds("git", "cat-file", "-e", Unsupported) ? null : ExternalPrograms.Missing("the releases (git fetch --unshallow)"));
 
     /// <summary>The folder with a release's assemblies and their dependencies.</summary>
     public static Task<string> FolderAsync(string commit) => Folders.GetOrAdd(commit, _ => new(() => BuildAsync(commit))).Value;
@@ -61,17 +42,11 @@ internal static class ReleasedBuild
             await TarFile.ExtractToDirectoryAsync(archive, source, overwriteFiles: false);
             // The current SDK builds every release, which runs on a later runtime if its own is not installed.
             File.Copy(Path.Combine(Command.Repository, "global.json"), Path.Combine(source, "global.json"), overwrite: true);
-            string[] projects = commit == First ? ["Cli"] : ["Testing", "DistributedLock", "Cli"];
-            var isForNet10 = Array.IndexOf(All, commit) < Array.IndexOf(All, Seventh);
-            var (framework, language) = isForNet10 ? ("net10.0", "14") : ("net11.0", "latest");
-            foreach (var project in projects)
-            {
-                await Command.RunAsync(
-                    source, "dotnet", "build", Path.Combine("src", project), "-c", "Release", "-f", framework, "-o", output, "-nologo", "-v", "quiet",
-                    "-p:RunAnalyzers=false", "-p:TreatWarningsAsErrors=false", "-p:CopyLocalLockFileAssemblies=true", "-nodeReuse:false",
-                    $"-p:LangVersion={language}", "-p:RollForward=Major");
-            }
-
+            var (framework, language) = commit == Unsupported ? ("net10.0", "14") : ("net11.0", "latest");
+            await Command.RunAsync(
+                source, "dotnet", "build", Path.Combine("src", "Cli"), "-c", "Release", "-f", framework, "-o", output, "-nologo", "-v", "quiet",
+                "-p:RunAnalyzers=false", "-p:TreatWarningsAsErrors=false", "-p:CopyLocalLockFileAssemblies=true", "-nodeReuse:false",
+                $"-p:LangVersion={language}", "-p:RollForward=Major");
             Directory.Move(output, built);
         }
         catch (IOException) when (Directory.Exists(built))

@@ -11,9 +11,9 @@ internal sealed class ReleasedClient : IAsyncDisposable
     private ReleasedClient(object client) => _client = client;
 
     /// <summary>Calls <c>AkkaKvClient.Connect</c> with a timeout that lets a busy machine start the client's actor system.</summary>
-    public static async Task<ReleasedClient> ConnectAsync(string release, params string[] contacts)
+    public static async Task<ReleasedClient> ConnectAsync(params string[] contacts)
     {
-        var protocol = new ReleasedAssemblies(await ReleasedBuild.FolderAsync(release)).LoadFromAssemblyName(new AssemblyName("AkkaKv.Protocol"));
+        var protocol = new ReleasedAssemblies(await ReleasedBuild.FolderAsync(ReleasedBuild.Latest)).LoadFromAssemblyName(new AssemblyName("AkkaKv.Protocol"));
         var client = protocol.GetType("AkkaKv.Protocol.AkkaKvClient", throwOnError: true)!;
         var optionsType = protocol.GetType("AkkaKv.Protocol.AkkaKvClientOptions", throwOnError: true)!;
         var options = Activator.CreateInstance(optionsType);

@@ -7,19 +7,12 @@ namespace AkkaKv.Cluster.Tests;
 public sealed class ReleasedDataCentersTests(ITestOutputHelper output)
 {
     [WanFact(needsRelease: true)]
-    public Task Rolling_upgrade_of_two_data_centers_should_keep_every_write() => UpgradeUnderLoadAsync(ReleasedBuild.Latest);
-
-    [WanFact(needsRelease: true)]
-    public Task Rolling_upgrade_from_a_release_without_relays_should_keep_every_write() => UpgradeUnderLoadAsync(ReleasedBuild.Fifth);
-
-    private async Task UpgradeUnderLoadAsync(string release)
+    public async Task Rolling_upgrade_of_two_data_centers_should_keep_every_write()
     {
         await using var cluster = new WanCluster(output, "east west east west east west");
-        await cluster.FoundAsync(await ReleasedBuild.ProgramAsync(release));
-        // Nodes before 0.4.0 do not name their data center to a client.
-        var namesHome = release == ReleasedBuild.Fifth;
-        await using var east = new DataCenterLoad(cluster, "east", namesHome);
-        await using var west = new DataCenterLoad(cluster, "west", namesHome);
+        await cluster.FoundAsync(await ReleasedBuild.ProgramAsync(ReleasedBuild.Latest));
+        await using var east = new DataCenterLoad(cluster, "east");
+        await using var west = new DataCenterLoad(cluster, "west");
         var counter = 0;
         await ContinueAsync("all nodes run the release");
 

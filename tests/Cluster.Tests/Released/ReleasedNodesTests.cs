@@ -15,25 +15,9 @@ public sealed class ReleasedNodesTests
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
 
     [ReleaseFact]
-    public Task Nodes_data_and_clients_of_the_latest_release_should_work_with_new_ones() => UpgradeAsync(ReleasedBuild.Latest);
-
-    [ReleaseTheory]
-    [InlineData(ReleasedBuild.First)]
-    [InlineData(ReleasedBuild.Second)]
-    [InlineData(ReleasedBuild.Third)]
-    [InlineData(ReleasedBuild.Fourth)]
-    [InlineData(ReleasedBuild.Fifth)]
-    [InlineData(ReleasedBuild.Sixth)]
-    public Task Nodes_data_and_clients_of_earlier_releases_should_work_with_new_ones(string release) => UpgradeAsync(release);
-
-    [ReleaseTheory]
-    [InlineData(ReleasedBuild.Fourth)]
-    [InlineData(ReleasedBuild.Fifth)]
-    [InlineData(ReleasedBuild.Sixth)]
-    [InlineData(ReleasedBuild.Seventh)]
-    public async Task New_cluster_with_a_released_node_should_not_start_finalized(string release)
+    public async Task New_cluster_with_a_released_node_should_not_start_finalized()
     {
-        await using var cluster = await ProcessCluster.StartReleasedAsync(release, "akkakv.cluster.partitions = 16", upgraded: 2);
+        await using var cluster = await ProcessCluster.StartReleasedAsync(ReleasedBuild.Latest, "akkakv.cluster.partitions = 16", upgraded: 2);
         await cluster.UntilReadyAsync(0, 1, 2);
 
         var status = await Cli.Tests.CliRun.Of("status", "--json", "--timeout", "90s", "--server", cluster.AddressOf(0).ToString());
@@ -41,21 +25,11 @@ public sealed class ReleasedNodesTests
         Assert.False(status.Json.GetProperty("upgrade").GetProperty("finalized").GetBoolean());
     }
 
-    /// <summary>The upgrade level of a release's new clusters; null if the release has no levels.</summary>
-    private static Protocol.NodeFeature? LevelOf(string release) => release switch
+    [ReleaseFact]
+    public async Task Nodes_data_and_clients_of_the_latest_release_should_work_with_new_ones()
     {
-        ReleasedBuild.Fifth => Protocol.NodeFeature.Version030,
-        ReleasedBuild.Sixth => Protocol.NodeFeature.Version040,
-        ReleasedBuild.Seventh => Protocol.NodeFeature.Version050,
-        _ => null,
-    };
-
-    private static async Task UpgradeAsync(string release)
-    {
-        await using var cluster = await ProcessCluster.StartReleasedAsync(release, "akkakv.cluster.partitions = 32");
+        await using var cluster = await ProcessCluster.StartReleasedAsync(ReleasedBuild.Latest, "akkakv.cluster.partitions = 32");
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(20) };
-        var isBeforeUsersAndWatches = release is ReleasedBuild.First or ReleasedBuild.Second;
-        var level = LevelOf(release);
         var written = new Dictionary<string, string>();
         await WriteEverywhereAsync("released");
         await PutAsync("kv/siblings?value=one", await ContextOfAsync("released-0"), HttpStatusCode.BadRequest);
@@ -67,15 +41,7 @@ public sealed class ReleasedNodesTests
         await cluster.UpgradeAsync(0);
         await cluster.UntilReadyAsync(0, 1, 2);
         await WriteEverywhereAsync("one-is-new");
-        if (!isBeforeUsersAndWatches)
-        {
-            await OrderedListingAndWatchShouldWorkAsync();
-        }
-        else
-        {
-            await OrderedListingShouldFailClearlyAsync();
-            await WatchShouldFailClearlyAsync();
-        }
+        await OrderedListingAndWatchShouldWorkAsync();
 
         await cluster.KillAsync(2);
         await WriteEverywhereAsync("released-one-away", 0, 1);
@@ -83,13 +49,6 @@ public sealed class ReleasedNodesTests
         await cluster.UntilReadyAsync(0, 1, 2);
         await VerifyKeysAsync();
         await WeighAsync(planner: 0, "n1", 2);
-        if (release == ReleasedBuild.First)
-        {
-            // A change that the remaining released nodes do not support is rejected.
-            using var refused = await http.PostAsync(cluster.HttpOf(0, "/cluster/plan:replicas?count=2"), null);
-            Assert.Contains("Upgrade them", await refused.Content.ReadAsStringAsync(), StringComparison.Ordinal);
-        }
-
         await WriteEverywhereAsync("moved-by-new");
 
         // Two new ones beside the last released one.
@@ -103,9 +62,7 @@ public sealed class ReleasedNodesTests
         await WriteEverywhereAsync("moved-by-released");
         await VerifyKeysAsync();
         await FinalizationShouldFailAsync(node: 0, "n2 runs an earlier release");
-        if (IsWaiting(Node.GatedFeature.MergeableValues))
-            Assert.Contains("akkakv cluster finalize", (await RunAsync(0, "update", "visits", "--add", "1")).Error, StringComparison.Ordinal);
-        if (level is null) await FinalizationShouldFailAsync(node: 2, "runs an earlier release");
+        await FinalizationShouldFailAsync(node: 2, "runs an earlier release");
 
         await cluster.UpgradeAsync(2);
         await cluster.UntilReadyAsync(0, 1, 2);
@@ -115,17 +72,15 @@ public sealed class ReleasedNodesTests
         using (var siblings = await http.GetAsync(cluster.HttpOf(1, "/kv/siblings?r=all")))
             Assert.Equal(HttpStatusCode.MultipleChoices, siblings.StatusCode);
 
-        await using var client = await ReleasedClient.ConnectAsync(release, cluster.Contacts);
+        await using var client = await ReleasedClient.ConnectAsync(cluster.Contacts);
         await client.PutAsync("by-released-client", "john");
         Assert.Equal("john", await client.GetAsync("by-released-client"));
         Assert.Equal("released from n0", await client.GetAsync("released-0"));
-        await using var commandLine = AkkaKvProcess.StartBuild(await ReleasedBuild.ProgramAsync(release), ["status", .. cluster.ServerOptions]);
+        await using var commandLine = AkkaKvProcess.StartBuild(await ReleasedBuild.ProgramAsync(ReleasedBuild.Latest), ["status", .. cluster.ServerOptions]);
         Assert.Equal(0, await commandLine.WaitForExitAsync(Limit));
         await FinalizationShouldRuleOutARollbackAsync();
         await ReleasedClientShouldReadACounterAsync();
         await EnforcedAccessShouldFailClearlyAsync();
-
-        bool IsWaiting(Node.GatedFeature feature) => level is null || feature.Level > level;
 
         Task<Cli.Tests.CliRun> RunAsync(int node, params string[] arguments) =>
             Cli.Tests.CliRun.Of([.. arguments, "--timeout", "90s", "--server", cluster.AddressOf(node).ToString()]);
@@ -162,20 +117,17 @@ public sealed class ReleasedNodesTests
             var upgrade = (await RunAsync(0, "status", "--json")).Json.GetProperty("upgrade");
             Assert.False(upgrade.GetProperty("finalized").GetBoolean());
             Assert.Equal(
-                Node.GatedFeature.All.Where(IsWaiting).Select(feature => feature.Name),
+                Node.VersionGate.All.Select(gate => gate.Name),
                 upgrade.GetProperty("waiting").EnumerateArray().Select(feature => feature.GetProperty("name").GetString()));
             await Eventually.HoldsAsync(
                 Limit, async () => (await RunAsync(2, "cluster", "finalize")).ExitCode == Cli.ExitCode.Success, "the upgrade is finalized");
             await UpgradeShouldBeFinalizedAsync(node: 2);
-            // The first release has no feature lists. Its peers reject it instead.
-            if (release == ReleasedBuild.First) return;
 
             await cluster.StopAsync(2);
-            await cluster.UseReleaseAsync(2, release);
+            await cluster.UseReleaseAsync(2, ReleasedBuild.Latest);
             cluster.Begin(2);
             Assert.NotEqual(0, await cluster[2].WaitForExitAsync(Limit));
-            var latest = (int)Node.UpgradeLevel.Latest.Feature;
-            Assert.Matches($"{latest}, (which this release does not support|a feature that this release does not know)", cluster[2].Log);
+            Assert.Contains("finalized for a later version", cluster[2].Log, StringComparison.Ordinal);
             cluster.UseCurrentBuild(2);
             await cluster.StartAsync(2);
             await cluster.UntilReadyAsync(0, 1, 2);
@@ -195,8 +147,7 @@ public sealed class ReleasedNodesTests
             Exception? denial = null;
             await Eventually.HoldsAsync(
                 Limit, async () => (denial = await Record.ExceptionAsync(() => client.GetAsync("released-0"))) is not null, "the read is denied");
-            var error = isBeforeUsersAndWatches ? "BadRequest" : "Unauthorized";
-            Assert.StartsWith($"{error}: This cluster requires a login.", denial!.Message, StringComparison.Ordinal);
+            Assert.StartsWith("Unauthorized: This cluster requires a login.", denial!.Message, StringComparison.Ordinal);
         }
 
         async Task OrderedListingAndWatchShouldWorkAsync()
@@ -211,30 +162,6 @@ public sealed class ReleasedNodesTests
                     written.Keys.Where(key => key.StartsWith("one-is-new", StringComparison.Ordinal)).Order(StringComparer.Ordinal),
                     listed.Text.Split('\n', StringSplitOptions.RemoveEmptyEntries));
             }
-        }
-
-        // The keys have different owners, so both released and new nodes receive watches.
-        async Task WatchShouldFailClearlyAsync()
-        {
-            await using var current = Protocol.AkkaKvClient.Connect(cluster.Contacts, new Protocol.AkkaKvClientOptions { Timeout = Limit });
-            foreach (var key in written.Keys)
-            {
-                var error = await Assert.ThrowsAsync<Protocol.AkkaKvException>(async () => await current.WatchAsync<string>(key).FirstAsync());
-                Assert.IsType<Protocol.WatchUnsupported>(error.Failure);
-            }
-        }
-
-        // Whichever node receives it, a listing in key order names the cause, and a listing in token order still works.
-        async Task OrderedListingShouldFailClearlyAsync()
-        {
-            if (release == ReleasedBuild.First) return;
-            await using var current = AkkaKvCluster.Connect(
-                new AkkaKvOptions { Endpoints = [cluster.HttpOf(0, "/").ToString()], Timeout = Limit });
-            for (var attempt = 0; attempt < 10; attempt++) Assert.IsType<Protocol.IndexNotReady>(await current.SendAsync(new Protocol.ListKeys()));
-            Assert.Equal(Nodes * 4, await current.ScanAsync<string>("one-is-new").CountAsync());
-            var listed = await Cli.Tests.CliRun.Of(["list", "one-is-new", .. cluster.ServerOptions]);
-            Assert.Equal(Nodes * 4, listed.Text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Length);
-            Assert.Contains("unsorted", listed.Error, StringComparison.Ordinal);
         }
 
         // Each of these nodes coordinates a write, and every node reads it from all owners.

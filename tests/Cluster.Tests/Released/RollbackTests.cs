@@ -6,7 +6,7 @@ using StackExchange.Redis;
 
 namespace AkkaKv.Cluster.Tests;
 
-/// <summary>Upgrades a cluster from a release, uses that release's features, and rolls it back node by node without finalizing.</summary>
+/// <summary>Upgrades a cluster from the latest release, uses that release's features, and rolls it back node by node without finalizing.</summary>
 [Soak("upgrades")]
 public sealed class RollbackTests
 {
@@ -29,27 +29,11 @@ public sealed class RollbackTests
     private long _fencingToken;
 
     [ReleaseFact]
-    public Task Latest_release_should_serve_everything_that_new_nodes_wrote() => RollBackAsync(ReleasedBuild.Latest);
-
-    [ReleaseTheory]
-    [InlineData(ReleasedBuild.Fifth)]
-    [InlineData(ReleasedBuild.Sixth)]
-    public Task Release_with_an_earlier_upgrade_level_should_serve_everything_that_new_nodes_wrote(string release) => RollBackAsync(release);
-
-    [ReleaseFact]
-    public Task Release_without_finalization_should_serve_everything_that_new_nodes_wrote() => RollBackAsync(ReleasedBuild.Fourth);
-
-    [ReleaseFact]
-    public Task Release_without_transactions_should_serve_everything_that_new_nodes_wrote() => RollBackAsync(ReleasedBuild.Third);
-
-    private async Task RollBackAsync(string release)
+    public async Task Latest_release_should_serve_everything_that_new_nodes_wrote()
     {
-        // Collections and password rotation were released together with transactions.
-        var hasTransactions = release != ReleasedBuild.Third;
-        var hasRevocations = release is not (ReleasedBuild.Third or ReleasedBuild.Fourth);
         var redisPorts = ProcessCluster.FreePorts(Nodes);
         await using var cluster = await ProcessCluster.StartReleasedAsync(
-            release, Settings, hoconOf: node => $"akkakv.redis.port = {redisPorts[node]}");
+            ReleasedBuild.Latest, Settings, hoconOf: node => $"akkakv.redis.port = {redisPorts[node]}");
         Uri[] addresses = [.. Enumerable.Range(0, Nodes).Select(cluster.AddressOf)];
         await using var kv = AkkaKvCluster.Connect(new AkkaKvOptions { Endpoints = [.. addresses.Select(url => url.ToString())], Timeout = Limit });
         await WriteAndCompareAsync();
@@ -60,13 +44,6 @@ public sealed class RollbackTests
         string[] rotate = ["user", "password", "alice", "--keep-old", "--password-file", cluster.PathOf("next-password")];
         for (var node = 0; node < Nodes; node++)
         {
-            if (!hasTransactions)
-            {
-                // A released node would ignore the old password, so every node must refuse a rotation.
-                var refused = await CliRun.Of([.. rotate, "--timeout", "90s", .. cluster.ServerOptions]);
-                Assert.Contains(node == 0 ? "Unknown parameter 'keepOld'" : "Upgrade them", refused.Error, StringComparison.Ordinal);
-            }
-
             await cluster.UpgradeAsync(node);
             await WriteAndCompareAsync();
         }
@@ -76,9 +53,7 @@ public sealed class RollbackTests
         await RunAsync("user", "drop-old-password", "alice");
         await RunAsync("user", "add", "bob", "--no-password");
         await RunAsync("user", "remove", "bob");
-        var revocation = await CliRun.Of(["user", "revoke-certificates", "alice", "--timeout", "90s", .. cluster.ServerOptions]);
-        if (hasRevocations) Assert.True(revocation.ExitCode == ExitCode.Success, revocation.Error);
-        else Assert.Contains("akkakv cluster finalize", revocation.Error, StringComparison.Ordinal);
+        await RunAsync("user", "revoke-certificates", "alice");
         await ChangeRingAsync("replicas?count=2");
         await ChangeRingAsync("replicas?count=3");
         await RunAsync("compact");
@@ -89,7 +64,7 @@ public sealed class RollbackTests
         {
             // The first node must also replay commit logs that were not closed.
             await (node == 0 ? cluster.KillAsync(node) : cluster.StopAsync(node));
-            await cluster.UseReleaseAsync(node, release);
+            await cluster.UseReleaseAsync(node, ReleasedBuild.Latest);
             await cluster.StartAsync(node);
             await WriteAndCompareAsync();
 
@@ -99,7 +74,7 @@ public sealed class RollbackTests
 
         Assert.Null(await kv.TryAcquireAsync("strong/held", Limit));
         Assert.Contains("alice", await RunAsync("user", "list"), StringComparison.Ordinal);
-        var released = await ReleasedBuild.ProgramAsync(release);
+        var released = await ReleasedBuild.ProgramAsync(ReleasedBuild.Latest);
         await Command.RunAsync(Command.Repository, "dotnet", released, "backup", "verify", cluster.PathOf("backups"));
 
         await RunAsync("user", "mode", "permissive");
@@ -110,12 +85,8 @@ public sealed class RollbackTests
         {
             await cluster.UntilReadyAsync(0, 1, 2);
             await WriteAsync(kv);
-            if (hasTransactions)
-            {
-                await TransactAsync(kv);
-                await GrowAndCompareCollectionsAsync(redisPorts[_round % Nodes]);
-            }
-
+            await TransactAsync(kv);
+            await GrowAndCompareCollectionsAsync(redisPorts[_round % Nodes]);
             Assert.Equal(_expected, await ReadAsync(kv));
         }
 
@@ -161,9 +132,8 @@ public sealed class RollbackTests
 
     private async Task TransactAsync(IAkkaKvClient kv)
     {
-        // Transactions are rejected until a restarted node has reported its features.
         var transfer = new Transact([], [new Put("strong/from", $"-{_round}"), new Put("strong/to", $"{_round}")]);
-        await Eventually.HoldsAsync(Limit, async () => await kv.SendAsync(transfer) is Transacted, "a transaction commits");
+        Assert.IsType<Transacted>(await kv.SendAsync(transfer));
         _expected["strong/from"] = $"-{_round}";
         _expected["strong/to"] = $"{_round}";
     }

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using AkkaKv.Node;
+using AkkaKv.Protocol;
 
 namespace AkkaKv.Cluster.Tests;
 
@@ -8,22 +9,31 @@ public sealed partial class VersionTests
 {
     private static readonly Version Current = Version.Parse(typeof(AkkaKvNode).Assembly.GetName().Version!.ToString(3));
 
+    /// <summary>The latest one is first.</summary>
+    private static readonly MatchCollection Releases =
+        ReleaseRow().Matches(File.ReadAllText(Path.Combine(Command.Repository, "docs", "changelog.md")));
+
     [Fact]
     public void Version_should_exceed_that_of_every_release()
     {
-        var releases = ReleaseRow().Matches(File.ReadAllText(Path.Combine(Command.Repository, "docs", "changelog.md")));
-
-        Assert.Equal(ReleasedBuild.All.Select(commit => commit[..7]), releases.Select(release => release.Groups["commit"].Value[..7]).Reverse());
-        Assert.All(releases, release => Assert.True(
+        Assert.StartsWith(Releases[0].Groups["commit"].Value, ReleasedBuild.Latest, StringComparison.Ordinal);
+        Assert.All(Releases, release => Assert.True(
             Current > Version.Parse(release.Groups["version"].Value), $"Raise the version in Directory.Build.props above {release.Value}."));
     }
 
     [Fact]
-    public void Upgrade_levels_should_ascend_to_at_most_this_version()
+    public void Build_should_work_with_the_latest_release_and_with_no_earlier_one()
     {
-        Assert.Equal(UpgradeLevel.All.ToList(), UpgradeLevel.All.OrderBy(level => level.Feature));
-        Assert.Equal(UpgradeLevel.All.ToList(), UpgradeLevel.All.OrderBy(level => Version.Parse(level.Version)));
-        Assert.InRange(Version.Parse(UpgradeLevel.Latest.Version), new Version(0, 3, 0), Current);
+        Assert.Equal(Releases[0].Groups["version"].Value, ClusterVersions.NameOf(ClusterVersions.Minimum));
+        Assert.Equal(Current.ToString(), ClusterVersions.NameOf(ClusterVersions.Current));
+    }
+
+    [Fact]
+    public void No_code_should_outlive_the_release_that_needs_it()
+    {
+        Assert.All(VersionGate.All, gate => Assert.True(
+            gate.Version > ClusterVersions.Minimum, $"The gate {gate.Name} is always open. Delete it, and the code for a closed one."));
+        Assert.True(PreviousRelease.Version == ClusterVersions.Minimum, $"Delete {nameof(PreviousRelease)}, and the code that uses it.");
     }
 
     [GeneratedRegex(@"^\| (?<version>\d+\.\d+\.\d+)[^|]*\| `(?<commit>[0-9a-f]{7,})` \|$", RegexOptions.Multiline)]

@@ -100,7 +100,7 @@ public sealed class LifeCycleTests(ITestOutputHelper output)
     /// <summary>Registers the previous release's image, and returns an overlay of that release's own manifests.</summary>
     private static async Task<string> ReleasedOverlayAsync(TestCluster cluster)
     {
-        var release = await ReleasedManifests.AddAsync(cluster, ReleasedBuild.Second);
+        var release = await ReleasedManifests.AddAsync(cluster, ReleasedBuild.Latest);
         return release.Overlay(Overlay);
     }
 

@@ -8,7 +8,7 @@ using Xunit.Abstractions;
 
 namespace AkkaKv.Deployment.Tests;
 
-/// <summary>Upgrades each kind of installation of 0.5.0 under client load, as the changelog describes.</summary>
+/// <summary>Upgrades each kind of installation of 0.5.0 under client load, and an older one, as the manual describes.</summary>
 [Soak("kubernetes")]
 [Collection(nameof(TestCluster))]
 public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
@@ -60,7 +60,7 @@ public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
     {
         await using var cluster = await TestCluster.StartAsync(output);
         using var installation = new Installation(cluster, RequestTimeout, _tls);
-        var release = await ReleasedManifests.AddAsync(cluster, ReleasedBuild.Seventh);
+        var release = await ReleasedManifests.AddAsync(cluster, ReleasedBuild.Latest);
         await installation.CreateNamespaceAsync(_manifests);
         await CreatePasswordAsync(cluster);
         await cluster.HelmAsync("install", "akkakv", release.Chart, $"--set=image.tag={ReleasedManifests.Tag}");
@@ -69,6 +69,32 @@ public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
         await using var load = await StartLoadAsync(cluster, installation);
 
         await cluster.HelmAsync("upgrade", "akkakv", Chart.Folder, "--set=image.tag=latest");
+
+        await installation.UntilUpgradedAsync();
+        await load.StopAndVerifyAsync("strict=true");
+    }
+
+    [KubernetesFact("git", "helm")]
+    public async Task Chart_of_an_unsupported_release_should_stop_at_the_first_pod_until_all_are_deleted()
+    {
+        await using var cluster = await TestCluster.StartAsync(output);
+        using var installation = new Installation(cluster, RequestTimeout, _tls);
+        var release = await ReleasedManifests.AddAsync(cluster, ReleasedBuild.Unsupported);
+        await installation.CreateNamespaceAsync(_manifests);
+        await CreatePasswordAsync(cluster);
+        await cluster.HelmAsync("install", "akkakv", release.Chart, $"--set=image.tag={ReleasedManifests.Tag}");
+        await installation.UntilHealthyAsync(3);
+        LogIn(installation);
+        await using var load = await StartLoadAsync(cluster, installation);
+
+        await cluster.HelmAsync("upgrade", "akkakv", Chart.Folder, "--set=image.tag=latest");
+
+        await cluster.UntilAsync("the first pod is held", () =>
+            Task.FromResult(cluster.Log.Tails().Contains("runs an earlier release", StringComparison.Ordinal)));
+        await load.WaitForRequestsAsync(20);
+        Assert.DoesNotContain(cluster.Context.Exits, exit => exit.Pod is "akkakv-0" or "akkakv-1");
+
+        await cluster.KubectlAsync("delete", "pod", "akkakv-0", "akkakv-1");
 
         await installation.UntilUpgradedAsync();
         await load.StopAndVerifyAsync("strict=true");
@@ -118,7 +144,7 @@ public sealed class UpgradeTests(ITestOutputHelper output) : IDisposable
 
     private async Task InstallAsync(TestCluster cluster, Installation installation, string overlay)
     {
-        var release = await ReleasedManifests.AddAsync(cluster, ReleasedBuild.Seventh);
+        var release = await ReleasedManifests.AddAsync(cluster, ReleasedBuild.Latest);
         await installation.PrepareAsync(_manifests);
         await CreatePasswordAsync(cluster);
         await installation.InstallAsync(release.Overlay(overlay));

@@ -121,19 +121,17 @@ public sealed class PeerLaneActorTests : TestKit
     }
 
     [Fact]
-    public void Peer_that_lacks_a_ring_feature_should_be_rejected_in_both_directions()
+    public void Peer_below_the_version_of_the_ring_should_be_rejected_in_both_directions()
     {
         _lane.Tell(Hello());
         var hello = Expect<LaneHello>();
-        Assert.Contains(NodeFeature.WantedReplicas, hello.Features);
-        _node.Parts.Lifecycle.Use(new Ring(_node.Document.Needing(NodeFeature.WantedReplicas)));
+        var rolledBack = Hello() with { Features = [.. ClusterVersions.FeaturesOf(ClusterVersions.Minimum)] };
 
-        // The peer does not know about features, and welcomes this node.
-        _lane.Tell(new LaneWelcome(hello.Session, Hello()));
-        AwaitAssert(() => Assert.Contains("upgrade it", Peer.Detail, StringComparison.Ordinal));
+        _lane.Tell(new LaneWelcome(hello.Session, rolledBack));
+        AwaitAssert(() => Assert.Contains("must be upgraded", Peer.Detail, StringComparison.Ordinal));
         Assert.False(Peer.IsOpen);
-        _lane.Tell(Hello());
-        Assert.Contains("upgrade it", Expect<LaneRefused>().Reason, StringComparison.Ordinal);
+        _lane.Tell(rolledBack);
+        Assert.Contains("must be upgraded", Expect<LaneRefused>().Reason, StringComparison.Ordinal);
 
         _lane.Tell(Hello() with { Features = hello.Features });
         Expect<LaneWelcome>();
@@ -354,7 +352,7 @@ public sealed class PeerLaneActorTests : TestKit
         _node.Time.Advance(TimeSpan.FromSeconds(20));
         using var elsewhere = ActorSystem.Create("elsewhere", "akka.loglevel = OFF");
         var second = CreateTestProbe(elsewhere, "second");
-        var hello = GossipHello() with { Session = 78, Starts = 2, Process = 2 };
+        var hello = HelloOfOneProcess() with { Session = 78, Starts = 2, Process = 2 };
 
         _lane.Tell(hello, second);
         Assert.Equal(LaneVerdict.Occupied, second.ExpectMsg<LaneRefused>(Eventually.Limit).Verdict);
@@ -498,7 +496,7 @@ public sealed class PeerLaneActorTests : TestKit
         return (welcome.Session, Expect<LaneFrame>().Sequence, connection);
     }
 
-    private LaneHello GossipHello() => Hello() with { Features = NodeFeatures.Own, Process = 1 };
+    private LaneHello HelloOfOneProcess() => Hello() with { Process = 1 };
 
     /// <summary>Opens the lane to a peer that is not a neighbor, and waits until the lane is asleep.</summary>
     private void OpenIdle()
@@ -506,16 +504,16 @@ public sealed class PeerLaneActorTests : TestKit
         var (liveness, self) = (_node.Parts.Peers.Liveness, _node.Parts.Context.Self);
         ulong[] others = [self.Value - 1, self.Value + 1, 1, 2, 3, 4, 5];
         liveness.Use(_node.Document.ClusterId, [LoneNode.Second, .. others.Select(id => new ReplicaId(id))], Clock);
-        liveness.Lane(LoneNode.Second, isOpen: true, Clock, supportsGossip: true);
+        liveness.Lane(LoneNode.Second, isOpen: true, Clock);
         liveness.Tick(Clock);
         liveness.OnHeartbeat(new SignOfLife(_node.Document.ClusterId, LoneNode.Second, new Incarnation(1, 0), 1, Clock), Clock);
 
-        _lane.Tell(GossipHello());
+        _lane.Tell(HelloOfOneProcess());
         var session = Expect<LaneHello>().Session;
-        _lane.Tell(new LaneWelcome(session, GossipHello()));
+        _lane.Tell(new LaneWelcome(session, HelloOfOneProcess()));
         _lane.Tell(new LaneAck(session, Expect<LaneFrame>().Sequence));
         // The first welcome may have crossed a repeated hello.
-        _lane.Tell(new LaneWelcome(session, GossipHello()));
+        _lane.Tell(new LaneWelcome(session, HelloOfOneProcess()));
         AwaitAssert(() => Assert.True(Peer.IsAsleep));
     }
 

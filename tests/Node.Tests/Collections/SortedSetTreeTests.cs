@@ -8,22 +8,23 @@ public sealed class SortedSetTreeTests(ITestOutputHelper output)
 {
     private static readonly byte[] Key = "key"u8.ToArray();
 
-    /// <summary>The set gets buffers in the middle of some runs, as it does when an upgrade is finalized.</summary>
+    /// <summary>In some runs, the set begins without buffers, like one that a release before 0.3.0 has stored.</summary>
     [Fact]
     [Soak("redis")]
     public void Set_should_match_a_dictionary_and_account_for_every_page() => Seeded.Run(6, seed =>
     {
         var random = new Random(seed);
-        var pages = new MemoryPages(random.Next(128, 1_000)) { MayBuffer = false, Waits = seed % 3 > 0 };
+        var pages = new MemoryPages(random.Next(128, 1_000)) { Waits = seed % 3 > 0 };
         var head = CollectionHead.Empty;
         var model = new Dictionary<string, double>();
         for (var step = 0; step < 100; step++)
         {
-            pages.MayBuffer = step >= 30 * (seed % 2);
+            // A list has the same tree, but never gets buffers.
+            var type = step < 30 * (seed % 2) ? CollectionType.List : CollectionType.SortedSet;
             if (random.Next(3) == 0) pages.Evict();
-            head = Apply(head, pages, DrawChange(random, model));
+            head = Apply(head, pages, DrawChange(random, model), type);
             var probes = Enumerable.Range(0, 5).Select(_ => DrawMember(random)).ToList();
-            Apply(head, pages, set => AssertMatches(model, set, probes));
+            Apply(head, pages, set => AssertMatches(model, set, probes), type);
             AssertPagesAreLinked(head, pages);
         }
 
@@ -34,8 +35,8 @@ public sealed class SortedSetTreeTests(ITestOutputHelper output)
     [Fact]
     public void Buffers_should_cut_the_bytes_of_a_new_score_to_less_than_a_quarter()
     {
-        var plain = WrittenBytesOfNewScores(mayBuffer: false);
-        var buffered = WrittenBytesOfNewScores(mayBuffer: true);
+        var plain = WrittenBytesOfNewScores(CollectionType.List);
+        var buffered = WrittenBytesOfNewScores(CollectionType.SortedSet);
 
         output.WriteLine($"{plain} bytes without buffers, {buffered} with them");
         Assert.InRange(buffered, 1, plain / 4);
@@ -60,15 +61,15 @@ public sealed class SortedSetTreeTests(ITestOutputHelper output)
     private static List<ScoredMember> Members(int first, int count) =>
         [.. Enumerable.Range(first, count).Select(number => new ScoredMember(Encoding.UTF8.GetBytes($"member-{number:D12}"), number))];
 
-    private static long WrittenBytesOfNewScores(bool mayBuffer)
+    private static long WrittenBytesOfNewScores(CollectionType type)
     {
         var random = new Random(1);
         var members = Members(0, 20_000);
-        var pages = new MemoryPages(CollectionLimits.DefaultPageBytes) { MayBuffer = mayBuffer };
-        var head = Apply(CollectionHead.Empty, pages, set => set.Fill(members));
+        var pages = new MemoryPages(CollectionLimits.DefaultPageBytes);
+        var head = Apply(CollectionHead.Empty, pages, set => set.Fill(members), type);
         var before = pages.WrittenBytes;
         foreach (var member in members.Take(4_000))
-            head = Apply(head, pages, set => set.Set(member with { Score = random.Next(members.Count) }, member.Score));
+            head = Apply(head, pages, set => set.Set(member with { Score = random.Next(members.Count) }, member.Score), type);
         return pages.WrittenBytes - before;
     }
 
@@ -145,11 +146,12 @@ public sealed class SortedSetTreeTests(ITestOutputHelper output)
         }
     }
 
-    private static CollectionHead Apply(CollectionHead head, MemoryPages pages, Action<SortedSetTree> change)
+    private static CollectionHead Apply(
+        CollectionHead head, MemoryPages pages, Action<SortedSetTree> change, CollectionType type = CollectionType.SortedSet)
     {
         while (true)
         {
-            var collection = new StoredCollection(CollectionType.SortedSet, head, pages);
+            var collection = new StoredCollection(type, head, pages);
             try
             {
                 change(new SortedSetTree(collection));

@@ -7,15 +7,15 @@ namespace AkkaKv.Node.Tests;
 /// <summary>Rings without a cluster.</summary>
 internal static class Rings
 {
-    /// <summary>The upgrade levels, which a peer must report to a node of a new cluster.</summary>
-    public static ImmutableArray<NodeFeature> Levels { get; } = [.. UpgradeLevel.All.Select(level => level.Feature)];
+    /// <summary>The version that a peer must report to a node of a new cluster.</summary>
+    public static ImmutableArray<NodeFeature> Levels { get; } = [.. ClusterVersions.FeaturesOf(ClusterVersions.Current)];
 
-    /// <summary>Adds the upgrade levels that a new cluster has.</summary>
-    public static RingDocument Finalized(RingDocument ring) => Finalization.OfFirstRing(ring, (_, _) => true);
+    /// <summary>Adds the version that a new cluster has.</summary>
+    public static RingDocument Finalized(RingDocument ring) => ring.WithVersion(ClusterVersions.Current);
 
-    /// <summary>Removes an upgrade level and all later ones, for a test of an upgrade that is not finalized.</summary>
-    public static RingDocument Before(NodeFeature level, RingDocument ring) =>
-        ring with { Features = ring.Features.RemoveRange(Levels.Where(other => other >= level)) };
+    /// <summary>Removes a version and all later ones, for a test of an upgrade that is not finalized.</summary>
+    public static RingDocument Before(ClusterVersion version, RingDocument ring) =>
+        ring with { Features = ring.Features.RemoveAll(feature => (ClusterVersion)feature >= version) };
 
     /// <summary>An initial ring of nodes n1, n2 and so on.</summary>
     public static RingDocument Of(params ReplicaId[] replicas)

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using AkkaKv.Protocol;
 
 namespace AkkaKv.Node.Tests;
 
@@ -73,6 +74,15 @@ internal sealed class TestCluster : IAsyncDisposable
         foreach (var node in Nodes) await node.ServesAsync();
         foreach (var node in Nodes)
             await Eventually.HoldsAsync(async () => (await UpAsync(node)) == Nodes.Count, $"{node.Name} reaches all {Nodes.Count} nodes");
+    }
+
+    /// <summary>Gives the cluster the version of the previous release, as if it had been upgraded but not finalized.</summary>
+    public async Task UndoFinalizationAsync()
+    {
+        var ring = Nodes[0].Running.Parts.Context.Ring!.Document;
+        Nodes[0].Running.Parts.RingChanges.Force(Rings.Before(ClusterVersions.Current, ring) with { Epoch = ring.Epoch + 1 });
+        await Eventually.HoldsAsync(
+            () => Nodes.All(node => node.Running.Parts.Context.Ring!.Epoch > ring.Epoch), "all nodes have the ring of the previous version");
     }
 
     public Task StopAllAsync() => Task.WhenAll(Nodes.Select(node => node.StopAsync()));

@@ -14,10 +14,11 @@ public sealed class ClientLoginTests
     [InlineData("HTTP")]
     [InlineData("HTTP with proxy credentials")]
     [InlineData("Akka")]
-    [InlineData("Akka without a lane port")]
+    [InlineData("Akka with a blocked lane port")]
     public async Task Client_should_log_in_and_report_denials(string route)
     {
-        await using var cluster = await OneNode.StartAsync(route == "Akka without a lane port" ? "akkakv.lanes.connections = off" : "");
+        var isBlocked = route == "Akka with a blocked lane port";
+        await using var cluster = await OneNode.StartAsync(isBlocked ? $"akkakv.lanes.public-port = {LoopbackPorts.Reserve()}" : "");
         var node = cluster[0];
         await using var ann = Connect("ann", TestUsers.Password);
         await ann.PutAsync("other/key", 1);

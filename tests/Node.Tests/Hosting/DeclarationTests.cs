@@ -5,8 +5,6 @@ namespace AkkaKv.Node.Tests;
 
 public sealed class DeclarationTests
 {
-    private const string Finalized = "akkakv.cluster.start-finalized = on\n";
-
     private static readonly AkkaKvDeclarationOptions CheckOnly = new() { CheckOnly = true, Timeout = Eventually.Limit };
 
     private static AkkaKvDeclarations Shop =>
@@ -16,7 +14,7 @@ public sealed class DeclarationTests
     [Trait("Category", "Slow")]
     public async Task Many_instances_should_declare_once_while_a_node_is_down()
     {
-        await using var cluster = await TestCluster.StartAsync(3, Finalized);
+        await using var cluster = await TestCluster.StartAsync();
         await using var first = Connect(cluster[0]);
         await first.SendAsync(new Put("session/1", """{"user":"ann"}"""));
         Assert.Equal(HttpStatusCode.OK, (await cluster.Http.PostAsync("/cluster/plan:rule?prefix=staged/&policy=strong", "")).Status);
@@ -75,7 +73,7 @@ public sealed class DeclarationTests
     {
         const string Key = "akkakv.cluster.declarations";
         await using var cluster = await OneNode.StartAsync(
-            $"""{Finalized}{Key} = ["rule counter/ strong", "feed product/ 1h", "index by-user session/ $.user"]""");
+            $"""{Key} = ["rule counter/ strong", "feed product/ 1h", "index by-user session/ $.user"]""");
         await new NodeClient(cluster[0].Running.Parts).DeclareAsync(Shop, CheckOnly);
         Assert.Equal(1, RingOf(cluster[0]).Epoch);
         var index = (await TestCluster.StatusAsync(cluster[0])).GetProperty("indexes")[0];

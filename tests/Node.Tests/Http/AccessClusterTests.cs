@@ -68,7 +68,7 @@ public sealed class AccessClusterTests
     private static async Task EnforceAsync(TestCluster cluster)
     {
         var proposer = cluster[0].Running.Parts;
-        await Eventually.HoldsAsync(() => proposer.Peers.Features.AllKnow(NodeFeature.AccessControl), "all members report their features");
+        await Eventually.HoldsAsync(() => proposer.Peers.Features.AllHave(NodeFeature.ProtectedAkkaPort), "all members report their features");
         await proposer.RingChanges.ChangeAccessAsync(_ => Enforced);
         await Eventually.HoldsAsync(
             () => cluster.Nodes.All(node => node.Running.Parts.Context.Access.Mode == AccessMode.Enforced), "all members enforce the policy");

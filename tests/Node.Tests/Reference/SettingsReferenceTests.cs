@@ -2,13 +2,22 @@ using System.Text.RegularExpressions;
 
 namespace AkkaKv.Node.Tests;
 
-/// <summary>Generates the table of settings from <c>hocon/akkakv.conf</c>, with the first sentence of each comment.</summary>
+/// <summary>Generates the tables of settings from <c>hocon/akkakv.conf</c>, with the first sentence of each comment.</summary>
 public sealed partial class SettingsReferenceTests
 {
     private const string Root = "akkakv.";
 
     /// <summary>Akka.NET's own syntax, which operators do not change.</summary>
     private const string Dispatchers = "akkakv.dispatchers.";
+
+    /// <summary>The settings, or prefixes of settings, that exist for tests and experiments.</summary>
+    private static readonly string[] Internal =
+    [
+        "autoscale.interval", "autoscale.local.", "cluster.founding-delay", "disks.look-interval", "hints.after", "hints.interval",
+        "hints.stand-in-after", "hints.window-bytes", "lanes.heartbeat-interval", "lanes.queue-bytes", "lanes.silence-limit",
+        "lanes.window-bytes", "liveness.full-mesh-limit", "liveness.interval", "liveness.trust-after", "rejoin.", "repair.leaf-bytes",
+        "repair.leaves", "repair-jobs.exchange-limit", "repair-jobs.step-interval", "storage.block-bytes", "trials.",
+    ];
 
     /// <summary>Adjacent settings that share a comment.</summary>
     private sealed record Entry(string Section, string Comment)
@@ -24,8 +33,14 @@ public sealed partial class SettingsReferenceTests
         var known = NodeSettings.FromHocon("akkakv.node.name = n1").Effective().Select(setting => setting.Key).Where(IsListed);
         Assert.Equal(known.Order(), entries.SelectMany(entry => entry.Settings.Select(setting => entry.Section + setting.Name)).Order());
         Assert.All(entries, entry => Assert.True(entry.Comment.Length > 0, $"{entry.Section}{entry.Settings[0].Name} has no comment."));
-        ReferencePage.AssertCurrent("settings.md", _ => ReferencePage.Table(["Setting", "Default", "Meaning"], entries.Select(Row)));
+        Assert.All(Internal, prefix => Assert.Contains(entries, entry => StartsWith(entry, prefix)));
+        var byIsInternal = entries.ToLookup(entry => Internal.Any(prefix => StartsWith(entry, prefix)));
+        ReferencePage.AssertCurrent(
+            "settings.md", words => ReferencePage.Table(["Setting", "Default", "Meaning"], byIsInternal[words is ["internal"]].Select(Row)));
     }
+
+    private static bool StartsWith(Entry entry, string prefix) =>
+        $"{entry.Section}{entry.Settings[0].Name}".StartsWith(Root + prefix, StringComparison.Ordinal);
 
     private static bool IsListed(string key) =>
         key.StartsWith(Root, StringComparison.Ordinal) && !key.StartsWith(Dispatchers, StringComparison.Ordinal);

@@ -188,8 +188,6 @@ public sealed class RetryLoopsTests
             return Requests.Count <= _times ? _failure : Done;
         }
 
-        public bool AllNodesSupport(NodeFeature feature) => true;
-
         public ValueTask DelayAsync(int milliseconds)
         {
             ((InstantClock)Time).Advance(TimeSpan.FromMilliseconds(milliseconds));

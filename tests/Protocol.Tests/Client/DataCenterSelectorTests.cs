@@ -68,19 +68,6 @@ public sealed class DataCenterSelectorTests
         Assert.Equal("the option DataCenter is 'wset', but the usable data centers are east and west", nodes.Dispatcher.Links.OutageReason);
     }
 
-    [Theory]
-    [InlineData(4_000, null)]
-    [InlineData(6_000, 9_000L)]
-    public void Watermark_should_count_only_if_the_ignored_members_were_down_before_the_client_arrived(long downtime, long? expected)
-    {
-        var failback = new Failback(new AkkaKvClientOptions().ToSettings(), hasWritesInFlight: () => false, arrivedAt: 5_000);
-        var home = new HttpLink("http://west").Poll;
-
-        home.Received(new DataCenterStatus("west", IsServing: true, CaughtUpThrough: 9_000) { DowntimeMilliseconds = downtime });
-
-        Assert.Equal(expected, failback.WatermarkOf(home, now: 10_000));
-    }
-
     [Fact]
     public void Reason_to_stay_should_not_affect_equality()
     {
@@ -96,7 +83,7 @@ public sealed class DataCenterSelectorTests
     [Fact]
     public void Pause_should_end_and_not_be_repeated_soon_if_the_home_does_not_catch_up()
     {
-        var failback = new Failback(new AkkaKvClientOptions().ToSettings(), hasWritesInFlight: () => false, arrivedAt: 0);
+        var failback = new Failback(new AkkaKvClientOptions().ToSettings(), hasWritesInFlight: () => false);
         var home = new HttpLink("http://west").Poll;
         List<long> pausedAt = [];
         for (var now = 0L; now <= 33_000; now += 1_000)

@@ -16,7 +16,7 @@ public class LaneTests
     {
         var body = new byte[LaneInbox.MaximumMergedBytes];
         body[^1] = 7;
-        _outbox.Open(7, [NodeFeature.MergedRecords]);
+        _outbox.Open(7);
         var inbox = new LaneInbox();
         inbox.Open(7);
         Assert.True(_outbox.TryEnqueue(1, MessageKind.ReplicaRecord, body, long.MaxValue));

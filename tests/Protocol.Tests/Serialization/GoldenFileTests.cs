@@ -77,7 +77,7 @@ public class GoldenFileTests(StrictSystem strict) : IClassFixture<StrictSystem>
     [Fact]
     public void A_recovered_ring_is_unchanged()
     {
-        var ring = Samples.RingWithMoves.Needing(NodeFeature.StrongRecovery) with
+        var ring = Samples.RingWithMoves.Needing((NodeFeature)8) with
         {
             RevisionFloor = 1L << 50,
             Partitions = [new Partition([0, 2], 9) { Next = [0, 2, 3], Phase = MovePhase.Pending, Survivors = [0, 2] }],
@@ -151,6 +151,8 @@ public class GoldenFileTests(StrictSystem strict) : IClassFixture<StrictSystem>
             "ring-document-recovered-v1",
             "ring-document-moves-v1", "ring-document-features-v1", "ring-document-fewer-partitions-v1", "context-token-v1",
             "node-identity-v1", "ring-acceptor-state-v1", "node-identity-in-store-v1", "peer-memories-v1", "lost-ranges-v1", "retired-directory-v1", "partition-epochs-v1", "kept-purge-numbers-v1",
+            // No supported release sends these messages.
+            "change-replay-v1", "load-report-v1",
         ];
         Assert.Equal(
             others.Concat(Samples.Messages.Keys).Concat(Samples.ControlMessages.Keys).Concat(Samples.Records.Keys).Order(StringComparer.Ordinal),

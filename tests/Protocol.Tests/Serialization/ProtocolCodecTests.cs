@@ -47,7 +47,7 @@ public class ProtocolCodecTests
         PurgePrune=89
         TransferQuery=90 HoldingsQuery=91 HoldingsReport=92 AddWithExpiry=100
         ListKeys=110 KeyPage=111 QueryIndex=112
-        ChangeSubscribe=150 ChangeSubscribed=151 ChangePoll=152 ChangeBatch=153 ChangeReplay=154 ChangeRead=155 ChangePage=156 ChangeImport=157
+        ChangeSubscribe=150 ChangeSubscribed=151 ChangePoll=152 ChangeBatch=153 ChangeRead=155 ChangePage=156 ChangeImport=157
         WatchKeys=160 WatchBatch=161 ContinueWatch=162 CancelWatch=163 WatchUpdate=164
         Reserve=170 NoValue=171
         ChannelPublish=175 ChannelCountQuery=176 ChannelListQuery=177 ChannelCounts=178 ChannelNames=179

@@ -259,7 +259,6 @@ internal static class Samples
         ["change-read-v1"] = new ChangeRead(Bytes("user:"), Replica, After: 1000, Until: 2000, Limit: 100) { Part = new KeyPart(3, 8) },
         ["change-page-v1"] = new ChangePage([new CommittedChange(1001, Bytes("user:1"), 0x0123) { Time = 1_500 }], 1002) { NextTime = 1_600, HasGap = true },
         ["change-import-v1"] = new ChangeImport([new ChangeLogRow(Bytes("key"), Bytes("value"))]),
-        ["change-replay-v1"] = new ChangeReplay(Bytes("user:"), 1000, Bytes("user:1")),
         ["channel-publish-v1"] = new ChannelPublish(7, 2, [new ChannelMessage(Bytes("news"), Bytes("hello")) { IsSharded = true }]),
         ["channel-count-query-v1"] = new ChannelCountQuery(SubscriptionKind.ShardChannel, [Bytes("a"), Bytes("b")]),
         ["channel-list-query-v1"] = new ChannelListQuery(SubscriptionKind.Pattern, Bytes("news.*")),
@@ -301,7 +300,7 @@ internal static class Samples
         ["lane-welcome-echo-v1"] = new LaneWelcome(7, Hello with { SentAt = 9_000 }) { Echo = 5_000 },
         ["lane-hello-stores-v1"] = Hello with { Process = 77, Stores = [new StoreProgress(11, 500), new StoreProgress(12, 0)] },
         ["written-unseen-v1"] = new Written(new byte[] { 1, 2, 3 }, "00112233445566ff", "[n1,7]") { UnseenReplaced = 2 },
-        ["lane-hello-features-v1"] = Hello with { Features = [NodeFeature.WantedReplicas, (NodeFeature)1000] },
+        ["lane-hello-features-v1"] = Hello with { Features = [PreviousRelease.UnevenOwners, (NodeFeature)1000] },
         ["lane-refused-verdict-v1"] = new LaneRefused(9, "it is a backup") { Verdict = LaneVerdict.Outdated },
         ["lane-refused-v1"] = new LaneRefused(0x1122_3344_5566_7788, "another cluster"),
         ["lane-frame-v1"] = new LaneFrame(
@@ -383,7 +382,6 @@ internal static class Samples
         ["move-report-v1"] = new MoveReport(8, 5, [1, 0, 0, 0, 5, 0, 0, 0, 0, 0, 0, 0], true, 4096, "pulls partition 1 from n2"),
         ["join-request-v1"] = new JoinRequest(Card),
         ["load-query-v1"] = new LoadQuery(5),
-        ["load-report-v1"] = new LoadReport(8, 1234, 5678, 1_000_000, 2_000_000),
         ["node-report-query-v1"] = new NodeReportQuery(WithHistory: true),
         ["node-report-v1"] = new NodeReport(8, "{}"u8.ToArray()),
         ["ring-notice-v1"] = new RingNotice(Card, new RingVersion([1, 2], 5, [3, 4]), [5, 6]),
@@ -419,7 +417,7 @@ internal static class Samples
     public static RingDocument RingToBeJoined { get; } = Ring with { PartitionsWanted = 1 };
 
     /// <summary>One of the features belongs to a later release.</summary>
-    public static RingDocument RingWithFeatures { get; } = Ring with { Features = [NodeFeature.WantedReplicas, (NodeFeature)1000] };
+    public static RingDocument RingWithFeatures { get; } = Ring with { Features = [PreviousRelease.UnevenOwners, (NodeFeature)1000] };
 
     public static RingDocument RingWithConflictRules { get; } = Ring with
     {

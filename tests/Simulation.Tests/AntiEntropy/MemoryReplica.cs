@@ -15,7 +15,7 @@ internal sealed class MemoryReplica : IReplicaRows, IRecordWriter, IRateLimiter,
     private readonly LeafShape _shape;
     private readonly SortedList<byte[], byte[]>?[] _rows;
     private readonly ImmutableArray<LeafTable> _tables;
-    private readonly LeafDeltas _deltas = new() { SelectsSubleaves = true };
+    private readonly LeafDeltas _deltas = new();
     private readonly ulong[] _sequences;
 
     public MemoryReplica(int leafBits, int stores)
@@ -35,11 +35,7 @@ internal sealed class MemoryReplica : IReplicaRows, IRecordWriter, IRateLimiter,
     public RepairServer Side { get; }
 
     /// <summary>False to write the notes of earlier releases, which do not update subleaves.</summary>
-    public bool NotesSubleaves
-    {
-        get => _deltas.SelectsSubleaves;
-        set => _deltas.SelectsSubleaves = value;
-    }
+    public bool NotesSubleaves { get; set; } = true;
 
     /// <summary>A planted bug: notes claim to select a subleaf, but select only the leaf.</summary>
     public bool MisplacesChanges { get; set; }
@@ -74,7 +70,7 @@ internal sealed class MemoryReplica : IReplicaRows, IRecordWriter, IRateLimiter,
         _deltas.Clear();
         var noted = MisplacesChanges ? RowKey.First(_shape.StartOf(_shape.LeafOf(token))!.Value) : rowKey;
         _deltas.Add(noted, before?.Hash(key) ?? 0, RecordCodec.Decode(row).Hash(key));
-        _tables[store].Take(++_sequences[store], _deltas.Note.Span);
+        _tables[store].Take(++_sequences[store], (NotesSubleaves ? _deltas.Note : ShortLeafNotes.From(_deltas.Note)).Span);
         (_rows[_shape.LeafOf(token)] ??= new SortedList<byte[], byte[]>(ByBytes))[rowKey] = row;
     }
 

@@ -33,13 +33,12 @@ public sealed class SubleafExchangeTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Leaves_should_stay_whole_while_they_are_small_or_the_upgrade_is_not_finalized()
+    public void Leaves_should_stay_whole_while_they_are_small()
     {
         var ring = SizedRings.Of(nodes: 100, dataCenters: 3);
 
         Assert.Equal(3, SubleafPlan.Of(FullShape, new Ring(ring), Self, Terabyte / 5, LeafLimitBytes).Bits);
         Assert.Equal(0, SubleafPlan.Of(FullShape, new Ring(ring), Self, Terabyte / 20, LeafLimitBytes).Bits);
-        Assert.Equal(0, SubleafPlan.Of(FullShape, new Ring(SizedRings.BeforeFinalization(ring)), Self, Terabyte, LeafLimitBytes).Bits);
     }
 
     [Fact]

@@ -41,7 +41,7 @@ internal sealed class AvailabilityRun(OutageCluster cluster)
         var list = cluster.NewKey();
         var set = cluster.NewKey();
         CreateCollections(list, set);
-        if (Draw("backup running", 0.5)) cluster.Wait(cluster.Snapshots().BeginAsync(isImplicit: false));
+        if (Draw("backup running", 0.5)) cluster.Wait(cluster.Snapshots().BeginAsync());
 
         CheckInterruptedTransactions();
         CheckCommands();
@@ -52,14 +52,11 @@ internal sealed class AvailabilityRun(OutageCluster cluster)
 
     private void CreateCollections(string list, string set)
     {
-        var isUpgraded = Draw("upgraded", 0.3);
         var isRenamed = Draw("renamed", 0.3);
-        if (isUpgraded) cluster.BeginBeforeUpgrade();
         Expect($"Integer {Elements}", Push(isRenamed ? "old-list" : list, 0));
         Expect($"Integer {Elements / 4}", Score(isRenamed ? "old-set" : set, 0));
-        if (isUpgraded) cluster.FinalizeUpgrade();
         if (isRenamed) Expect("Status OK; Status OK", $"RENAME old-list {list}; RENAME old-set {set}");
-        if (isUpgraded || isRenamed) cluster.Sweep();
+        if (isRenamed) cluster.Sweep();
     }
 
     private void CheckInterruptedTransactions()

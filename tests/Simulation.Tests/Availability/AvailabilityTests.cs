@@ -22,7 +22,7 @@ public sealed class AvailabilityTests(ITestOutputHelper output)
     public void Backup_should_survive_an_outage_of_its_marker_only_without_transactions(bool hasTransaction)
     {
         using var cluster = Create(lost: TransactionKeys.Snapshot);
-        var snapshot = cluster.ResultOf(cluster.Snapshots().BeginAsync(isImplicit: false));
+        var snapshot = cluster.ResultOf(cluster.Snapshots().BeginAsync());
 
         cluster.Fail();
         if (hasTransaction) Assert.Equal("Status OK", cluster.Connect().Run($"MSET {cluster.NewKey()} 1 {cluster.NewKey()} 1"));
@@ -41,11 +41,11 @@ public sealed class AvailabilityTests(ITestOutputHelper output)
         cluster.Victims.AddRange(cluster.Simulation.Nodes.Except(markerOwners));
 
         cluster.Fail();
-        var error = Assert.Throws<SnapshotException>(() => cluster.Wait(cluster.Snapshots().BeginAsync(isImplicit: false)));
+        var error = Assert.Throws<SnapshotException>(() => cluster.Wait(cluster.Snapshots().BeginAsync()));
         cluster.Recover();
 
         Assert.Equal(BackupErrors.Incomplete, error.Error);
-        Assert.NotEqual(0UL, cluster.ResultOf(cluster.Snapshots().BeginAsync(isImplicit: false)));
+        Assert.NotEqual(0UL, cluster.ResultOf(cluster.Snapshots().BeginAsync()));
     }
 
     [Fact]

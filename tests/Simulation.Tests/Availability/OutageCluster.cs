@@ -34,11 +34,6 @@ internal sealed class OutageCluster : IDisposable
         return reply;
     };
 
-    /// <summary>Makes an empty cluster write the formats from before local transactions, until <see cref="FinalizeUpgrade"/>.</summary>
-    public void BeginBeforeUpgrade() => Change(Rings.Before(GatedFeature.LocalTransactions.Level, Simulation.Ring.Document));
-
-    public void FinalizeUpgrade() => Change(Rings.Finalized(Simulation.Ring.Document));
-
     public IEnumerable<SimNode> OwnersOf(ReadOnlyMemory<byte> key) => Simulation.OwnersOf(System.Text.Encoding.UTF8.GetString(key.Span));
 
     /// <summary>An unused key that keeps or loses its majority with the victims.</summary>
@@ -58,7 +53,7 @@ internal sealed class OutageCluster : IDisposable
     public SimRedisServer ServerOf(SimNode node)
     {
         if (_servers.TryGetValue(node, out var server) && server.IsAlive) return server;
-        server = new SimRedisServer(node, hasTransactions: true, hasPrefixes: false) { RequestTimeout = TimeSpan.FromSeconds(5) };
+        server = new SimRedisServer(node, hasPrefixes: false) { RequestTimeout = TimeSpan.FromSeconds(5) };
         server.Services.Forwarder = new(server.Services, new SimRedisPeers(node, ServerOf, (request, deliver) => deliver(request)));
         _servers[node] = server;
         return server;

@@ -5,7 +5,7 @@ namespace AkkaKv.Simulation.Tests;
 public sealed class ClientCursorsTests
 {
     private static readonly Ring Finalized = new ListingCluster().Coordinator.Ring!;
-    private static readonly Ring Upgrading = new(Rings.Before(NodeFeature.Version060, Finalized.Document));
+    private static readonly Ring Upgrading = new(Rings.Before(ClusterVersion.Version060, Finalized.Document));
     private static readonly Scan First = new() { Prefix = "key"u8.ToArray() };
     private static readonly byte[] Position = RowKey.Of("key1"u8);
 

@@ -282,16 +282,17 @@ public sealed class CoordinatorTests
         Assert.IsType<ScanPage>(_port.ReplyTo(1));
     }
 
-    /// <summary>A replica examines a limited number of rows per page, and replicas of an earlier release ignore the prefix.</summary>
+    /// <summary>A replica examines a limited number of rows per page.</summary>
     [Fact]
     public void Scan_should_resume_after_the_rows_that_a_replica_skipped()
     {
-        _host.OlderRelease.UnionWith([A, B, C]);
         _coordinator.Start(1, new Scan { Prefix = "user:"u8.ToArray() }, deadline: 1000);
-        var (record, passed) = (RecordCodec.Encode(Record("v1", A)), RowKey.First(new Token(7)));
+        var unavailable = new ReplicaRefusal(RefusalReason.IndexNotReady, "it is building its key index");
+        foreach (var owner in (ReplicaId[])[A, B, C]) _coordinator.OnResponse(_port.Take<ReplicaKeyScan>(owner).Number, unavailable);
+        var passed = RowKey.First(new Token(7));
         Assert.Equal("user:"u8.ToArray(), _port.Asks.Select(ask => ask.Request).OfType<ReplicaScan>().First().KeyPrefix.ToArray());
         _coordinator.OnResponse(_port.Take<ReplicaScan>(A).Number, new ReplicaRows([], IsEnd: false) { ReadTo = passed });
-        _coordinator.OnResponse(_port.Take<ReplicaScan>(B).Number, new ReplicaRows([new ReplicaRow(RowKey.Of("order:1"u8), record)], IsEnd: true));
+        _coordinator.OnResponse(_port.Take<ReplicaScan>(B).Number, new ReplicaRows([], IsEnd: true));
 
         var page = Assert.IsType<ScanPage>(_port.ReplyTo(1));
         Assert.Empty(page.Rows);

@@ -115,13 +115,13 @@ public sealed class ListOperationTests
     {
         var cluster = new ListingCluster();
         var keys = Write(cluster, 20);
-        cluster.OlderRelease.Add(Replica(2));
+        LoseIndexes(cluster, 2);
         Assert.Equal(keys, cluster.Keys(new ListKeys()));
 
-        cluster.Script = (node, request, reply) => node == Replica(3) && request is ReplicaKeyScan ? Building : reply;
+        LoseIndexes(cluster, 2, 3);
 
-        Assert.Equal(new IndexNotReady($"n2 runs an older release, and n3 reports that {Building.Detail}"), cluster.Ask(new ListKeys()));
-        Assert.DoesNotContain(cluster.Sent, sent => sent.Node == Replica(2) && sent.Request is ReplicaKeyScan);
+        var failure = Assert.IsType<IndexNotReady>(cluster.Ask(new ListKeys()));
+        Assert.Equal([$"n2 reports that {Building.Detail}", $"n3 reports that {Building.Detail}"], failure.Reason.Split(", and ").Order());
     }
 
     [Fact]
@@ -238,7 +238,7 @@ public sealed class ListOperationTests
         Assert.DoesNotContain(cluster.Sent, sent => sent.Request is ReplicaScan);
 
         // The indexes become unavailable after the first page, and a scan continues from its cursor.
-        Assert.Equal(keys, ScanAll(cluster, "key001", afterPage: () => cluster.OlderRelease.UnionWith([Replica(2), Replica(3)])));
+        Assert.Equal(keys, ScanAll(cluster, "key001", afterPage: () => LoseIndexes(cluster, 2, 3)));
         Assert.Contains(cluster.Sent, sent => sent.Request is ReplicaScan);
     }
 
@@ -261,6 +261,9 @@ public sealed class ListOperationTests
 
         Assert.IsType<ScanPage>(cluster.Ask(new Scan { Prefix = Bytes("key") }));
     }
+
+    private static void LoseIndexes(ListingCluster cluster, params int[] nodes) => cluster.Script =
+        (node, request, reply) => request is ReplicaKeyScan && nodes.Any(number => Replica(number) == node) ? Building : reply;
 
     private static List<string> Write(ListingCluster cluster, int count)
     {

@@ -37,14 +37,11 @@ internal sealed class ListingCluster : ICoordinatorPort
         {
             Settings = ScriptedHost.ProductionDelays with { RequestLimit = 10, HedgeAfterMilliseconds = 20 },
             Ring = new Ring(Rings.Finalized(ring)),
-            OlderRelease = OlderRelease,
         };
         Coordinator = host.CreateCoordinator(this);
     }
 
     public Coordinator Coordinator { get; }
-
-    public HashSet<ReplicaId> OlderRelease { get; } = [];
 
     /// <summary>The nodes that never respond.</summary>
     public HashSet<ReplicaId> Silent { get; } = [];

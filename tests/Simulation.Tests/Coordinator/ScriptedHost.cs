@@ -21,12 +21,6 @@ internal sealed class ScriptedHost(ReplicaId self, TimeProvider time) : IRequest
 
     public Func<ReplicaId, bool> Reaches { get; init; } = _ => true;
 
-    /// <summary>The members that support no optional feature.</summary>
-    public HashSet<ReplicaId> OlderRelease { get; init; } = [];
-
-    /// <summary>False while some member supports no optional feature.</summary>
-    public bool IsUpgraded { get; set; } = true;
-
     /// <summary>The state of every partition.</summary>
     public PurgeState Purge { get; set; } = PurgeState.None;
 
@@ -75,7 +69,6 @@ internal sealed class ScriptedHost(ReplicaId self, TimeProvider time) : IRequest
     {
         Ranking = Ranking,
         IsReachable = IsReachable,
-        AllNodesSupport = AllSupport,
         PurgeOf = PurgeOf,
         RecoverIntent = RecoverIntent,
     };
@@ -98,9 +91,7 @@ internal sealed class ScriptedHost(ReplicaId self, TimeProvider time) : IRequest
 
     public bool IsCatchingUp(Token token) => false;
 
-    public bool Supports(ReplicaId member, NodeFeature feature) => !OlderRelease.Contains(member);
-
-    public bool AllSupport(NodeFeature feature) => IsUpgraded;
+    public bool Has(ReplicaId member, NodeFeature feature) => true;
 
     public NotReady? WhyNotReady(Ring? ring) => null;
 

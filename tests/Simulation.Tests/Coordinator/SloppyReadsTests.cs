@@ -39,14 +39,6 @@ public sealed class SloppyReadsTests
     }
 
     [Fact]
-    public void Absence_should_not_be_reported_while_a_member_cannot_mark_it_as_sloppy()
-    {
-        _host.IsUpgraded = false;
-
-        Assert.IsType<NotEnoughReplicas>(Deliver());
-    }
-
-    [Fact]
     public void One_copy_on_any_fallback_node_should_be_enough()
     {
         _responses["A"] = new ReplicaRefusal(RefusalReason.Rebuilding, "");

@@ -178,19 +178,6 @@ public sealed class GossipTests(ITestOutputHelper output)
         Assert.Equal(Enumerable.Repeat(LivenessWorld.IdOf(silent), 3), reset);
     });
 
-    [Fact]
-    public void Released_nodes_should_keep_getting_regular_heartbeats()
-    {
-        var world = new LivenessWorld(seed: 1, nodes: 12, isReleased: node => node % 4 == 0) { CutsCloseLanes = false };
-        world.RunFor(20_000);
-        Assert.Empty(world.Changes);
-        for (var node = 1; node < 12; node++) Assert.Contains(LivenessWorld.IdOf(0), world.LivenessOf(node).Recipients);
-
-        world.Pause(2);
-        world.RunFor(4500);
-        for (var node = 3; node < 12; node++) Assert.Equal(HealthState.Down, world.Verdict(node, 2));
-    }
-
     [Theory]
     [InlineData(0.01, 0)]
     [InlineData(0.05, 0)]

@@ -60,19 +60,6 @@ public sealed class LaneHeartbeatTests
         Assert.Empty(world.Changes);
     });
 
-    [Fact]
-    public void Released_node_should_get_a_heartbeat_every_interval()
-    {
-        var world = new LivenessWorld(seed: 1, nodes: 3, isReleased: node => node == 0) { LanesSendHeartbeats = true };
-        for (var tick = 0; tick < 40; tick++)
-        {
-            world.RunFor(300);
-            Assert.Contains(LivenessWorld.IdOf(0), world.LivenessOf(1).Recipients);
-        }
-
-        Assert.Empty(world.Changes);
-    }
-
     private static void ForSeeds(int nodes, Action<LivenessWorld> run)
     {
         for (var seed = 1; seed <= SeedCount; seed++)

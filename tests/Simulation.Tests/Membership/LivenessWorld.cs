@@ -26,14 +26,13 @@ internal sealed class LivenessWorld
 
     /// <param name="seed">The seed.</param>
     /// <param name="nodes">The number of nodes.</param>
-    /// <param name="isReleased">Selects the nodes that behave like a release without gossip.</param>
     /// <param name="dataCenterOf">Places the nodes in data centers.</param>
-    public LivenessWorld(int seed, int nodes, Func<int, bool>? isReleased = null, Func<int, int>? dataCenterOf = null)
+    public LivenessWorld(int seed, int nodes, Func<int, int>? dataCenterOf = null)
     {
         _dataCenterOf = dataCenterOf ?? (_ => 0);
         Chance = new Chance(seed);
         _links = new Link[nodes, nodes];
-        _hosts = [.. Enumerable.Range(0, nodes).Select(place => new Host(place, isReleased?.Invoke(place) == true))];
+        _hosts = [.. Enumerable.Range(0, nodes).Select(place => new Host(place))];
         foreach (var host in _hosts) Start(host);
     }
 
@@ -132,7 +131,7 @@ internal sealed class LivenessWorld
         host.IsPaused = false;
         host.Waiting.Clear();
         foreach (var other in _hosts) _links[host.Place, other.Place].Lane = null;
-        var settings = host.IsReleased ? Settings with { FullMeshLimit = int.MaxValue } : Settings;
+        var settings = Settings;
         host.Liveness = new Liveness(IdOf(host.Place), host.Starts, settings);
         host.Liveness.Use(Cluster, _hosts.Select(member => IdOf(member.Place)), Now, peer => $"dc{_dataCenterOf(PlaceOf(peer))}");
         var process = host.Starts;
@@ -148,7 +147,7 @@ internal sealed class LivenessWorld
         {
             if (other == host) continue;
             var isOpen = IsLaneOpen(host, other);
-            host.Liveness.Lane(IdOf(other.Place), isOpen, Now, supportsGossip: !other.IsReleased);
+            host.Liveness.Lane(IdOf(other.Place), isOpen, Now);
             if (isOpen && IsWanLaneSilent(host, other)) SilentWanLanes++;
             var sendsHeartbeat = LanesSendHeartbeats && isOpen && host.Liveness.IsMonitored(IdOf(other.Place), Now);
             if (sendsHeartbeat || _links[host.Place, other.Place].IsBusy) After(Chance.Between(1, 20), () => SendFrame(host, other));
@@ -174,7 +173,7 @@ internal sealed class LivenessWorld
         Send(from, to, () =>
         {
             to.Liveness.OnHeartbeat(heartbeat, Now);
-            if (!to.IsReleased && to.Liveness.ReplyTo(heartbeat, Now) is { } reply) SendHeartbeat(to, from, reply);
+            if (to.Liveness.ReplyTo(heartbeat, Now) is { } reply) SendHeartbeat(to, from, reply);
         });
     }
 
@@ -280,11 +279,9 @@ internal sealed class LivenessWorld
         public (long Since, ulong Process)? Lane;
     }
 
-    private sealed class Host(int place, bool isReleased)
+    private sealed class Host(int place)
     {
         public int Place { get; } = place;
-
-        public bool IsReleased { get; } = isReleased;
 
         /// <summary>When the node last restarted or resumed.</summary>
         public long RecoveredAt { get; set; } = Never;

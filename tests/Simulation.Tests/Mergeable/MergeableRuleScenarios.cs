@@ -35,7 +35,7 @@ public sealed class MergeableRuleScenarios
     public void Increment_should_extend_the_expiry_only_until_the_upgrade_is_finalized(bool isStrong, bool isFinalized)
     {
         var ring = _cluster.Simulation.Ring.Document;
-        if (!isFinalized) _cluster.Simulation.Moves.Decide(Rings.Before(NodeFeature.Version060, ring) with { Epoch = ring.Epoch + 1 });
+        if (!isFinalized) _cluster.Simulation.Moves.Decide(Rings.Before(ClusterVersion.Version060, ring) with { Epoch = ring.Epoch + 1 });
         _cluster.SetRule(isStrong ? ConflictPolicy.Strong : ConflictPolicy.Siblings);
 
         _cluster.Send<Updated>(new UpdateCounter(Key, 1) { TimeToLive = TimeSpan.FromMinutes(1) });

@@ -34,16 +34,6 @@ public sealed class PurgeExplorerTests(ITestOutputHelper output)
             seed => PurgeWorld.Explore(seed, withReplacements: seed % 4 == 0, withStrays: true));
     }
 
-    [Fact]
-    [Trait("Category", "Slow")]
-    public void Every_history_before_finalization_should_keep_writes_and_purge_deletes()
-    {
-        Parallel.ForEach(
-            Seeded.Selected(100),
-            new ParallelOptions { MaxDegreeOfParallelism = 2 },
-            seed => PurgeWorld.Explore(seed, withReplacements: seed % 4 == 0, withStrays: seed % 3 == 0, keepsMarks: false));
-    }
-
     [Theory]
     [InlineData(nameof(PurgeBug.FallbackNotMarked))]
     [InlineData(nameof(PurgeBug.FormerOwnerNotMarked))]

@@ -16,18 +16,17 @@ internal sealed partial class PurgeWorld
     /// <param name="bug">The bug to plant.</param>
     /// <param name="withReplacements">True to also replace owners, and to prune every entry that can be pruned.</param>
     /// <param name="withStrays">True to spread copies over the other members, which are often absent, become owners or are lost.</param>
-    /// <param name="keepsMarks">False to purge with all members, as a cluster does whose upgrade is not finalized.</param>
     public static void Explore(
-        int seed, PurgeBug bug = PurgeBug.None, bool withReplacements = false, bool withStrays = false, bool keepsMarks = true)
+        int seed, PurgeBug bug = PurgeBug.None, bool withReplacements = false, bool withStrays = false)
     {
         SynchronizationContext.SetSynchronizationContext(null);
-        var world = new PurgeWorld(seed, bug, keepsMarks) { Loss = seed % 3 == 0 ? 0 : 0.05, AnswerChance = 0.7, FreezeChance = seed % 2 * 0.1 };
+        var world = new PurgeWorld(seed, bug) { Loss = seed % 3 == 0 ? 0 : 0.05, AnswerChance = 0.7, FreezeChance = seed % 2 * 0.1 };
         try
         {
             var steps = world._random.Next(20, 90);
             world.PadsVectors = withReplacements;
             world.MinimumReportAge = seed % 5 == 0 ? 5_000 : 0;
-            if (keepsMarks && seed % 7 != 0) world.SkipFirstSurvey();
+            if (seed % 7 != 0) world.SkipFirstSurvey();
             if (withStrays) (world.SecondFallbackChance, world.SlowOwnerChance) = (0.5, 0.2);
             for (var step = 0; step < steps; step++)
             {
@@ -205,7 +204,7 @@ internal sealed partial class PurgeWorld
     private (Record? Record, ulong PurgeNumber) ReadAsFallback(string key, PurgeNode coordinator, PurgeNode source)
     {
         var seen = Read(key, source);
-        if (!KeepsMarks || source == coordinator) return seen;
+        if (source == coordinator) return seen;
         var number = coordinator.Purges.NumberOf(default);
         if (Bug != PurgeBug.ReaderNotMarked) source.Purges.Mark(default, new StrayMark(coordinator.Id, number));
         return (seen.Record, Math.Min(seen.PurgeNumber, number));

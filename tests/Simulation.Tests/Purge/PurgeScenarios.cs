@@ -90,20 +90,6 @@ public sealed partial class PurgeScenarios
     }
 
     [Fact]
-    public void Down_member_should_block_a_purge_without_stray_marks()
-    {
-        _world = new PurgeWorld(20261128, keepsMarks: false);
-        PutAndDelete();
-        D.IsUp = false;
-        var blocked = _world.Run(() => _world.PurgeAsync(A));
-        Assert.Contains("D is unavailable", blocked.BlockedBy, StringComparison.Ordinal);
-        Assert.All(_world.Owners, owner => Assert.NotNull(owner.Read(Key)));
-        D.IsUp = true;
-        Assert.Equal((1L, ""), Outcome(_world.Run(() => _world.PurgeAsync(A))));
-        _world.HealAndCheck();
-    }
-
-    [Fact]
     public void Concurrent_purges_should_keep_live_keys()
     {
         var kept = _world.Put("b", A);

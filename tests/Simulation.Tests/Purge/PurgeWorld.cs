@@ -38,9 +38,8 @@ internal sealed partial class PurgeWorld
     /// <summary>For each write, one bit for itself and for each write that it has seen.</summary>
     private readonly Dictionary<WriteId, ulong> _masks = [];
 
-    public PurgeWorld(int seed, PurgeBug bug = PurgeBug.None, bool keepsMarks = true)
+    public PurgeWorld(int seed, PurgeBug bug = PurgeBug.None)
     {
-        KeepsMarks = keepsMarks;
         _random = new Random(seed);
         Bug = bug;
         Time = new NodeClock(_events);
@@ -50,10 +49,7 @@ internal sealed partial class PurgeWorld
 
     public PurgeBug Bug { get; }
 
-    /// <summary>True if the nodes keep stray marks, as after a finalized upgrade. Otherwise every member takes part in a purge.</summary>
-    public bool KeepsMarks { get; }
-
-    public uint Term => KeepsMarks ? 1 + (uint)_formerMembers.Count : 0;
+    public uint Term => 1 + (uint)_formerMembers.Count;
 
     /// <summary>True to treat all keys as last-write-wins keys when a purge decides what they need.</summary>
     public bool IsLastWriteWins { get; set; }
@@ -90,8 +86,8 @@ internal sealed partial class PurgeWorld
 
     public IEnumerable<PurgeNode> Members => Owners.Concat(Others);
 
-    /// <summary>Changes with the owners and, without stray marks, with the members.</summary>
-    public ulong RingDigest => Digest + (ulong)(KeepsMarks ? _ownersChangedIn : _ringEpoch) - 1;
+    /// <summary>Changes with the owners.</summary>
+    public ulong RingDigest => Digest + (ulong)_ownersChangedIn - 1;
 
     /// <summary>The fraction of fallback writes that go to <see cref="E"/> instead of <see cref="D"/>.</summary>
     public double SecondFallbackChance { get; set; }
@@ -170,7 +166,7 @@ internal sealed partial class PurgeWorld
     /// <summary>Only the new owner is certain to see the ring with the move.</summary>
     private void MarkFormerOwner(PurgeNode successor, PurgeNode owner)
     {
-        if (KeepsMarks && Bug != PurgeBug.FormerOwnerNotMarked) successor.Purges.MarkAll([(TokenRange.All, owner.Id)]);
+        if (Bug != PurgeBug.FormerOwnerNotMarked) successor.Purges.MarkAll([(TokenRange.All, owner.Id)]);
     }
 
     private static void Copy(List<PurgeNode> sources, PurgeNode target)
@@ -269,8 +265,8 @@ internal sealed partial class PurgeWorld
         var number = _writes.Count;
         var saw = keepsSeen ? 0 : MaskOf(seen?.Record) | (context ? 0 : MaskOf(at.Held(key)));
 
-        // A horizon hides all earlier writes, but with stray marks it outlasts only the acknowledged ones for certain.
-        var mustHide = hasHorizon ? MaskOfAll(key, earlier => earlier.IsAcknowledged || !KeepsMarks) : 0;
+        // A horizon hides all earlier writes, but it outlasts only the acknowledged ones for certain.
+        var mustHide = hasHorizon ? MaskOfAll(key, earlier => earlier.IsAcknowledged) : 0;
         var write = new Write(key, isDelete, saw | mustHide, expiresAt) { MayHide = hasHorizon ? MaskOfAll(key, _ => true) : saw };
         var id = new WriteId(new Guid(1, 2, 3, new byte[8]), (ulong)number + 1);
         _masks[id] = saw | 1UL << number;
@@ -526,17 +522,17 @@ internal sealed partial class PurgeWorld
     {
         // A process's in-flight work ends with the process.
         var starts = from.Starts;
-        var ringEpoch = KeepsMarks ? from.LastRingEpoch ?? _ringEpoch : _ringEpoch;
-        if (KeepsMarks && hintFor is not null && Chance(FreezeChance)) _frozen.Add(Dispatch);
+        var ringEpoch = from.LastRingEpoch ?? _ringEpoch;
+        if (hintFor is not null && Chance(FreezeChance)) _frozen.Add(Dispatch);
         else Dispatch();
 
         void Dispatch()
         {
-            if (KeepsMarks && hintFor is not null && (from.Starts != starts || !TryMarkFallback(from, to, purgeNumber))) return;
+            if (hintFor is not null && (from.Starts != starts || !TryMarkFallback(from, to, purgeNumber))) return;
             Post(() =>
             {
                 // Like the ring fence, reject the records that were routed before the owners changed, and stray copies of earlier terms.
-                if (ringEpoch < _ownersChangedIn || (KeepsMarks && hintFor is not null && ringEpoch < _termBeganIn)) return;
+                if (ringEpoch < _ownersChangedIn || (hintFor is not null && ringEpoch < _termBeganIn)) return;
                 Arrive(from, to, key, record, purgeNumber, acknowledged, () => isSentAgain && from.Starts == starts, hintFor);
             });
         }

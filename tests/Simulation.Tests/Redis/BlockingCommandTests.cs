@@ -3,7 +3,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>The simulated servers have no watches, so these tests also show that polling replaces a watch that has failed.</summary>
-public sealed class BlockingCommandTests() : RedisScenario(hasTransactions: true)
+public sealed class BlockingCommandTests : RedisScenario
 {
     [Fact]
     public void Command_should_return_nil_at_its_timeout_and_not_before()

@@ -3,7 +3,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Simulation.Tests;
 
 /// <summary>The server records only the requests of its key queues, so a batch does not appear in them.</summary>
-public sealed class CommandPipelineTests() : RedisScenario(hasTransactions: true)
+public sealed class CommandPipelineTests : RedisScenario
 {
     [Theory]
     [InlineData("SET a 1; SET b 1; SET c 1", "Put Put Put")]
@@ -20,7 +20,7 @@ public sealed class CommandPipelineTests() : RedisScenario(hasTransactions: true
     [InlineData(false, "Put Put Get")]
     public void Commands_on_different_keys_should_overlap_only_if_ordering_is_off(bool isOrdered, string requests)
     {
-        var server = new SimRedisServer(Cluster.Simulation.Nodes[0], hasTransactions: true, isOrdered);
+        var server = new SimRedisServer(Cluster.Simulation.Nodes[0], isOrdered);
         var client = server.Connect();
         var replies = Task.WhenAll(client.SendAsync("SET a 1"), client.SendAsync("SET b 2"), client.SendAsync("GET c"), client.SendAsync("MGET a b"));
 

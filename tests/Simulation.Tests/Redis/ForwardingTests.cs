@@ -12,7 +12,6 @@ public sealed class ForwardingTests : RedisScenario
     private int _requests;
 
     public ForwardingTests()
-        : base(hasTransactions: true)
     {
         var owners = Cluster.Simulation.OwnersOf("redis/0/").Select(ServerOf).ToList();
         (_executor, _origin, _client) = (owners[0], owners[1], owners[1].Connect());

@@ -5,13 +5,10 @@ public sealed class HotKeyTests : RedisScenario
 {
     private const int Rounds = 20;
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void Only_reservations_should_let_updates_through_a_stream_of_overwrites(bool hasReservations)
+    [Fact]
+    public void Reservations_should_let_updates_through_a_stream_of_overwrites()
     {
         var isDone = false;
-        Server.HasReservations = hasReservations;
         var overwrites = Task.WhenAll([.. Enumerable.Range(0, 4).Select(number => OverwriteAsync(Servers[number % 2 * 2].Connect()))]);
         Sleep(20);
         var script = Script(async transaction =>
@@ -22,8 +19,7 @@ public sealed class HotKeyTests : RedisScenario
         string[] replies = [Client.Run("INCR k"), Client.Run("MULTI; INCR k; EXEC"), Client.Wait(Client.SendAsync(script, "eval", "", "1", "k"))];
         isDone = true;
         Assert.All(Client.Wait(overwrites), errors => Assert.Equal(0, errors));
-        if (hasReservations) Assert.Equal(["Integer 6", "Status OK; Status QUEUED; Array [Integer 6]", "Integer 6"], replies);
-        else Assert.Equal("Error TRYAGAIN Other clients kept changing the key. Nothing was changed. Try again.", replies[^1]);
+        Assert.Equal(["Integer 6", "Status OK; Status QUEUED; Array [Integer 6]", "Integer 6"], replies);
 
         async Task<int> OverwriteAsync(SimRedisClient client)
         {

@@ -8,7 +8,6 @@ public sealed class IndexCleanupTests : RedisScenario
     private readonly IndexCleanup _cleanup;
 
     public IndexCleanupTests()
-        : base(hasTransactions: true)
     {
         for (var first = 0; first < 1_500; first += 100)
             Other.Run($"ZADD k {string.Join(' ', Enumerable.Range(first, 100).Select(number => $"{number} member{number}"))}");

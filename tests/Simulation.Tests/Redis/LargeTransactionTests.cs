@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-public sealed class LargeTransactionTests() : RedisScenario(hasTransactions: true, Sizes)
+public sealed class LargeTransactionTests() : RedisScenario(Sizes)
 {
     private static SizeRules Sizes => new()
     {

@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Simulation.Tests;
 
-public sealed class MultiKeyTransactionTests() : RedisScenario(hasTransactions: true)
+public sealed class MultiKeyTransactionTests : RedisScenario
 {
     [Theory]
     [InlineData("MULTI; SET a 1; SET b 2; EXEC; MGET a b", "Array [Bulk 1, Bulk 2]")]

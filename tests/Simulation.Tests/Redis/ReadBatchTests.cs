@@ -7,7 +7,6 @@ public sealed class ReadBatchTests : RedisScenario
     private readonly List<string> _steps = [];
 
     public ReadBatchTests()
-        : base(hasTransactions: true)
     {
         Client.Run("SET a 1; SET b 2; HSET h f 3");
         Sleep(50);

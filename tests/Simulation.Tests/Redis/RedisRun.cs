@@ -104,7 +104,6 @@ internal sealed class RedisRun
 
     private SimRedisServer StartServer(SimNode node) => new(node)
     {
-        HasReservations = Chance.Seed % 5 != 0,
         ChangeRequest = request => (_bug, request) switch
         {
             (RedisBug.ConditionDropped, WriteRequest write) when write.Condition != WriteCondition.Never => write with { Condition = default },

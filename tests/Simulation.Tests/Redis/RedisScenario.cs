@@ -5,16 +5,16 @@ namespace AkkaKv.Simulation.Tests;
 /// <summary>Three simulated nodes without faults, each with a Redis server. All keys start out strong.</summary>
 public abstract class RedisScenario
 {
-    protected RedisScenario(bool hasTransactions = false)
-        : this(hasTransactions, new SizeRules())
+    protected RedisScenario()
+        : this(new SizeRules())
     {
     }
 
-    private protected RedisScenario(bool hasTransactions, SizeRules sizes, string? spillDirectory = null)
+    private protected RedisScenario(SizeRules sizes, string? spillDirectory = null)
     {
         Cluster.Simulation.TransactionSizes = sizes;
         if (spillDirectory is not null) Cluster.Simulation.SpillDirectory = spillDirectory;
-        Servers = [.. Cluster.Simulation.OwnersOf("redis/0/k").Select(node => new SimRedisServer(node, hasTransactions))];
+        Servers = [.. Cluster.Simulation.OwnersOf("redis/0/k").Select(node => new SimRedisServer(node))];
         (Client, Other) = (Server.Connect(), Servers[2].Connect());
     }
 

@@ -9,13 +9,13 @@ internal sealed class SimRedisServer : IClusterClient
     private readonly SimNode _node;
     private readonly int _incarnation;
 
-    public SimRedisServer(SimNode node, bool hasTransactions = false, bool ordersPipelines = true, bool hasPrefixes = true)
+    public SimRedisServer(SimNode node, bool ordersPipelines = true, bool hasPrefixes = true)
     {
         (_node, _incarnation) = (node, node.Incarnation);
         var prefixes = Enumerable.Range(0, 16).Select(number => UnicodeText.ToUtf8(hasPrefixes ? $"redis/{number}/" : ""));
-        Services = new RedisServices(this, [.. prefixes], hasTransactions ? node.Transactions.Engine.Scheduler : new KeyScheduler(OneLoop.Instance))
+        Services = new RedisServices(this, [.. prefixes], node.Transactions.Engine.Scheduler)
         {
-            Transactions = hasTransactions ? node.Transactions.Engine : null,
+            Transactions = node.Transactions.Engine,
             OrdersPipelines = ordersPipelines,
             // No watch ever reports a change, so blocked commands depend on their polling.
             Waiters = new KeyWaiters(node.Transactions.Engine.Environment, (_, _) => Stream.Null),
@@ -27,8 +27,6 @@ internal sealed class SimRedisServer : IClusterClient
     public SimNode Node => _node;
 
     public bool IsAlive => _node.IsUp && _node.Incarnation == _incarnation;
-
-    public bool HasReservations { get; set; } = true;
 
     /// <summary>The requests that commands have sent.</summary>
     public List<ClientRequest> Requests { get; } = [];
@@ -62,13 +60,6 @@ internal sealed class SimRedisServer : IClusterClient
     public EventLoop Loop => throw new NotSupportedException();
 
     public ClockOff? ClockFault { get; set; }
-
-    public bool AllNodesSupport(NodeFeature feature) => feature switch
-    {
-        NodeFeature.Reservations => HasReservations,
-        NodeFeature.VectorReads => _node.Simulation.HasVectorReads,
-        _ => true,
-    };
 
     public ValueTask DelayAsync(int milliseconds)
     {

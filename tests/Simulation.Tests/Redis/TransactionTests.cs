@@ -85,19 +85,6 @@ public sealed class TransactionTests : RedisScenario
     }
 
     [Theory]
-    [InlineData("GET k", "Array [Status OK]")]
-    [InlineData("SET k other; DEL k", "NullArray")]
-    public void Watch_of_a_missing_key_should_be_exact_while_other_nodes_lack_reservations(string meanwhile, string reply)
-    {
-        Server.HasReservations = false;
-        Client.Run("WATCH k");
-        Other.Run(meanwhile);
-
-        Assert.EndsWith(reply, Client.Run("MULTI; SET k mine; EXEC"), StringComparison.Ordinal);
-        Assert.DoesNotContain(Server.Requests, request => request is Reserve { IsLocal: false });
-    }
-
-    [Theory]
     [InlineData("GET k", "Array [Status OK]; Bulk mine")]
     [InlineData("SET k other; DEL k", "NullArray; Null")]
     public void Watch_of_a_missing_key_should_be_exact_if_its_coordinator_fails_before_the_commit(string meanwhile, string replies)

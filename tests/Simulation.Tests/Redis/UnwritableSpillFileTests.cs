@@ -1,6 +1,6 @@
 namespace AkkaKv.Simulation.Tests;
 
-public sealed class UnwritableSpillFileTests() : RedisScenario(hasTransactions: true, Sizes, MissingDirectory)
+public sealed class UnwritableSpillFileTests() : RedisScenario(Sizes, MissingDirectory)
 {
     private static readonly string Value = new('v', 10_000);
 

@@ -129,7 +129,7 @@ public sealed class EpochDecisionTests
         {
             _chance = new Chance(seed);
             _bug = bug;
-            _usesDeltas = bug == Bug.HashNotCompared || (bug == Bug.None && seed % 4 == 0);
+            _usesDeltas = bug is Bug.None or Bug.HashNotCompared;
             var ring = RingOf(Nodes);
             _members = [.. Enumerable.Range(1, Nodes).Select(id => new Member(new ReplicaId((ulong)id), ring))];
         }
@@ -182,15 +182,10 @@ public sealed class EpochDecisionTests
 
         private void Tell(int node, IControlMessage message)
         {
-            var shortened = AcceptsDeltas(new ReplicaId((ulong)node + 1))
-                ? DeltaVotes.Shorten(message, _members[node].Attempt!.Replaced)
-                : message;
+            var shortened = _usesDeltas ? DeltaVotes.Shorten(message, _members[node].Attempt!.Replaced) : message;
             foreach (var voter in _members[node].Replaced!.Members.Where(voter => voter.IsPresent && voter.ReplicaId.Value != (ulong)node + 1))
-                _messages.Add(((int)voter.ReplicaId.Value - 1, node, AcceptsDeltas(voter.ReplicaId) ? shortened : message));
+                _messages.Add(((int)voter.ReplicaId.Value - 1, node, shortened));
         }
-
-        /// <summary>The last member runs an earlier release.</summary>
-        private bool AcceptsDeltas(ReplicaId member) => _usesDeltas && member.Value != Nodes;
 
         private void Deliver(int place)
         {
@@ -248,8 +243,8 @@ public sealed class EpochDecisionTests
                 ring = ring with { Epoch = epoch - 1 };
             }
 
-            var answer = AcceptsDeltas(new ReplicaId((ulong)to + 1))
-                ? DeltaVotes.AsVoter(member.Vote, asked, EncodedRing.Encode(ring), AcceptsDeltas, out _)
+            var answer = _usesDeltas
+                ? DeltaVotes.AsVoter(member.Vote, asked, EncodedRing.Encode(ring), out _)
                 : member.Vote.Handle(asked, ring, out _);
             if (answer is null)
             {

@@ -43,17 +43,6 @@ public sealed class LargeRingTests
         Assert.Contains("fewer partitions", refusal.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public void Ring_too_large_for_older_releases_should_need_a_feature()
-    {
-        // Older releases accept 4,096 partitions, moving or not, but not 8,192 that are all moving.
-        var small = RingOf(nodes: 3, dataCenters: 1, 4096);
-        Assert.Empty(RingChange.Apply(small, [new ReplaceEdit(new ReplicaId(1), Card("n4", 4), IsLost: false)]).Features);
-        var larger = RingChange.Apply(small, [new PartitionsEdit(8192)]);
-        Assert.Empty(larger.Features);
-        Assert.Equal(NodeFeature.LargeRings, Assert.Single(RingChange.Apply(larger, [new ReplaceEdit(new ReplicaId(1), Card("n4", 4), IsLost: false)]).Features));
-    }
-
     private static MemberCard Card(string name, ulong replica) => new(name, replica, "10.0.0.1", 4053, "dc1", "r1", 1);
 
     private static RingDocument RingOf(int nodes, int dataCenters, int partitions, int replicas = 3)

@@ -23,10 +23,12 @@ public sealed class MaintenanceOrderTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void First_owner_should_lead_in_one_data_center_and_until_the_upgrade_is_finalized() => Assert.All(
-        [new Ring(Of(nodes: 6)), new Ring(BeforeFinalization(Of(nodes: 9, dataCenters: 3)))],
-        ring => Assert.All(Enumerable.Range(0, 256), partition =>
-            Assert.Equal(ring.OwnersOf(partition)[0], MaintenanceOrder.LeaderOf(ring, partition))));
+    public void First_owner_should_lead_in_one_data_center()
+    {
+        var ring = new Ring(Of(nodes: 6));
+
+        Assert.All(Enumerable.Range(0, 256), partition => Assert.Equal(ring.OwnersOf(partition)[0], MaintenanceOrder.LeaderOf(ring, partition)));
+    }
 
     [Fact]
     public void Tiebreaker_should_not_lead()

@@ -33,7 +33,6 @@ public sealed class PartitionGrowthTests
         Assert.Null(PartitionGrowth.Next(split, Defaults, dataBytes: 0));
         var larger = PartitionGrowth.Next(split, Defaults, 100 * Terabyte)!;
         Assert.Equal(16_384, larger.Partitions.Length);
-        Assert.Contains(NodeFeature.LargeRings, larger.Features);
     }
 
     [Fact]
@@ -76,10 +75,6 @@ public sealed class PartitionGrowthTests
         Assert.Equal((PartitionSizing.Automatic, 256), (recorded.PartitionSizing, recorded.Partitions.Length));
         Assert.Null(PartitionGrowth.Next(recorded, Defaults, dataBytes: 0));
     }
-
-    [Fact]
-    public void Ring_should_not_be_split_before_the_upgrade_is_finalized() =>
-        Assert.Null(PartitionGrowth.Next(BeforeFinalization(Of(nodes: 3)), Defaults, 100 * Terabyte));
 
     [Fact]
     public void Count_that_an_operator_chose_should_stay_until_growth_is_enabled()

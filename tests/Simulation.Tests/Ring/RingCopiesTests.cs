@@ -77,14 +77,11 @@ public sealed class RingCopiesTests
     public void Invalid_replica_count_should_be_rejected(string text) => Assert.Throws<FormatException>(() => ReplicasEdit.Parse([text]));
 
     [Fact]
-    public void Recovered_ring_should_be_usable_by_members_on_the_first_release()
+    public void Ring_that_the_first_release_has_recovered_should_regain_its_replicas()
     {
-        var ring = RingChange.Recovered(Founded("e", "e", "e"), ["n2", "n3"], isLowered: true);
-        Assert.Empty(ring.Features);
+        var ring = RingChange.Recovered(Founded("e", "e", "e"), ["n2", "n3"]) with { Replicas = 1 };
         Assert.All(ring.Partitions, partition => Assert.Single(partition.Target));
-        Assert.Equal(1, ring.Replicas);
 
-        // The first release left the ring in this state. Later releases restore the replica count automatically.
         ring = Finished(RingChange.Apply(Finished(ring), [new JoinEdit(Card(4, "e")), new JoinEdit(Card(5, "e"))]));
         Assert.Equal("e 1/1 W2 R2", Text(ring));
         ring = Finished(RingChange.Apply(ring, [RingCopies.Lowered(ring)!]));

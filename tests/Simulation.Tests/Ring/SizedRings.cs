@@ -18,6 +18,4 @@ internal static class SizedRings
 
     public static MemberCard CardOf(int node, int dataCenter = 0) =>
         new($"n{node}", (ulong)node, "127.0.0.1", 4052 + node, $"dc{dataCenter}", "r1", 1);
-
-    public static RingDocument BeforeFinalization(RingDocument ring) => Rings.Before(NodeFeature.Version050, ring);
 }

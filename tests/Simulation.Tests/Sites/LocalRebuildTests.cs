@@ -16,13 +16,11 @@ public sealed class LocalRebuildTests(ITestOutputHelper output)
         Seeds.Run(output, "rebuild", 10, StrongRun.RunRebuilding, "partition pulled");
 
     [Theory]
-    [InlineData(3, true, "dc1 dc1")]
-    [InlineData(3, false, "dc1 dc1 dc2 dc2")]
-    [InlineData(1, true, "dc2 dc2")]
-    public void First_pull_should_be_local_if_the_upgrade_is_finalized_and_local_owners_survive(int replicas, bool isFinalized, string expected)
+    [InlineData(3, "dc1 dc1")]
+    [InlineData(1, "dc2 dc2")]
+    public void First_pull_should_be_local_if_local_owners_survive(int replicas, string expected)
     {
         var ring = Replacing(new SiteLayout(replicas, 2));
-        if (!isFinalized) ring = Rings.Before(GatedFeature.LocalRebuilds.Level, ring);
         var partition = ring.Partitions.First(partition => partition.Phase == MovePhase.Pending);
 
         var sources = RingMoves.SourcesOf(ring, partition, RingMoves.ArrivalsOf(partition).Single());

@@ -40,7 +40,6 @@ internal sealed class RelayRun
         _simulation.HasShortHistories = true;
         _simulation.HintLimitBytes = shape.Of(0.15) ? 150 : long.MaxValue;
         _simulation.Keys = ["contended0", "contended1"];
-        if (!_addsSite && shape.Of(0.2)) shape.OneOf(_simulation.Members).SupportsRelays = false;
     }
 
     private Chance Chance => _simulation.Chance;

@@ -104,18 +104,6 @@ public sealed class WanTrafficScenarios(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Node_of_an_earlier_release_should_get_its_own_copy()
-    {
-        Start(new SiteLayout(3, 3));
-        _simulation.Members.First(IsRemote).SupportsRelays = false;
-
-        Fill("key", Consistency.All);
-
-        AssertCrossings(2);
-        AssertOnAllOwners("key");
-    }
-
-    [Fact]
     public void Owner_that_its_relay_cannot_reach_should_get_the_write_directly()
     {
         Start(new SiteLayout(3, 3));

@@ -119,19 +119,6 @@ public sealed class ColdKeyTests
         Assert.Equal(RefusalReason.Unconfirmed, gate.WhyNot(new RegisterQuery("key"u8.ToArray()))?.Reason);
     }
 
-    [Theory]
-    [InlineData(false, 0)]
-    [InlineData(true, 3)]
-    public void Partition_should_be_prepared_only_once_all_members_are_upgraded(bool isUpgraded, int requests)
-    {
-        var port = new ScriptedPort();
-        var host = port.Host(First.Id, First.Ring);
-        host.IsUpgraded = isUpgraded;
-        var coordinator = host.CreateCoordinator(port);
-        coordinator.Registers.ImplicitPromises!.Preparer.Prepare(First.Ring.PartitionOf(Token), above: 1);
-        Assert.Equal(requests, port.Asks.Count);
-    }
-
     /// <summary>A proposer therefore needs no knowledge of partition promises, which earlier releases lack.</summary>
     [Fact]
     public void Every_ballot_that_can_be_prepared_should_preempt_the_first_ballot_of_a_key()

@@ -16,12 +16,4 @@ public sealed class CounterExpiryTests
             Assert.Equal((sum, expiry), (result!.Value.Number, register.ExpiresAtUnixMilliseconds));
         }
     }
-
-    [Fact]
-    public void Time_to_live_should_be_rejected_where_an_older_node_would_drop_it()
-    {
-        Assert.Equal(MessageKind.AddWithExpiry, ProtocolCodec.KindOf(Hit));
-        Assert.IsType<BadRequest>(RequestCheck.ValidateFeatures(Hit, _ => false));
-        Assert.Null(RequestCheck.ValidateFeatures(Hit with { TimeToLive = null }, _ => false));
-    }
 }

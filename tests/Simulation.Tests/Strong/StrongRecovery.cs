@@ -43,7 +43,7 @@ internal sealed class StrongRecovery(StrongRun run, string key)
 
     private RingDocument RecoveredRing(RingDocument ring, List<string> lost)
     {
-        var next = lost.Count == 0 ? RingRecovery.AfterRestore(ring, canGather: true)
+        var next = lost.Count == 0 ? RingRecovery.AfterRestore(ring)
             : run.Bug == StrongBug.RecoveredWithoutGathering ? RingChange.Recovered(ring, lost)
             : RingRecovery.AfterLoss(ring, lost);
         return run.Bug == StrongBug.RecoveredWithoutRevisionFloor

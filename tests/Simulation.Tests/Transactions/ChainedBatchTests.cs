@@ -22,18 +22,15 @@ public sealed class ChainedBatchTests
 
     private SimNode B => _cluster.Nodes[1];
 
-    [Theory]
-    [InlineData(true, 11)]
-    [InlineData(false, 20)]
-    public void Hot_key_should_take_one_round_per_batch_unless_a_member_is_older(bool hasVectors, ulong rounds)
+    [Fact]
+    public void Hot_key_should_take_one_round_per_batch()
     {
-        _cluster.HasStepVectors = hasVectors;
         var before = AcceptedRoundOf("hot");
 
         Wait(IncrementInTurnAsync(batches: 10));
         _cluster.Wait(100);
 
-        Assert.Equal(rounds, AcceptedRoundOf("hot") - before);
+        Assert.Equal(11UL, AcceptedRoundOf("hot") - before);
         Assert.Equal("10", ValueOf(Wait(B.Transactions.RouteAsync(new Get("hot")))));
     }
 
@@ -120,8 +117,8 @@ public sealed class ChainedBatchTests
     public void Key_should_remember_one_writer_for_the_vectored_and_the_single_steps_of_a_node()
     {
         Wait(IncrementInTurnAsync(batches: 10));
-        _cluster.HasStepVectors = false;
-        Wait(IncrementInTurnAsync(batches: 2));
+        _cluster.Wait(100);
+        Wait(IncrementInTurnAsync(batches: 1));
         _cluster.Wait(100);
 
         Assert.Single(RecordOf("hot").Register.Remembered);

@@ -42,7 +42,7 @@ internal sealed class PipelineClients(TransactionRun run)
         var server = ServerOf(node);
         var (client, invoked) = (server.Connect(), run.Simulation.Events.Now);
         var commands = pipeline.ToList();
-        var replies = run.Simulation.HasVectorReads && Chance.Of(0.7) ? client.Together(SendAll) : SendAll();
+        var replies = Chance.Of(0.7) ? client.Together(SendAll) : SendAll();
         while (server.IsAlive && !replies.TrueForAll(reply => reply.IsCompleted)) await run.DelayAsync(1);
 
         ObservedCall? previous = null;
@@ -84,7 +84,7 @@ internal sealed class PipelineClients(TransactionRun run)
     private SimRedisServer ServerOf(SimNode node)
     {
         if (_servers.TryGetValue(node, out var server) && server.IsAlive) return server;
-        _servers[node] = server = new(node, hasTransactions: true, run.Bugs.Bug != TransactionBug.PipelineIsReordered, hasPrefixes: false);
+        _servers[node] = server = new(node, run.Bugs.Bug != TransactionBug.PipelineIsReordered, hasPrefixes: false);
         if (!run.Workload.HasCollections) return server;
         server.Services.Forwarder = new(server.Services, new SimRedisPeers(node, ServerOf, new ForwardingFaults(run).SendAsync));
         if (Chance.Of(0.5)) server.Services.Forwarder.Keys.Add(System.Text.Encoding.UTF8.GetBytes(Chance.OneOf(run.Keys)));

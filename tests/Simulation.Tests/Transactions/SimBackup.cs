@@ -23,7 +23,7 @@ internal sealed class SimBackup(TransactionRun run)
         {
             await PauseAsync();
             var began = Simulation.Events.Now;
-            if (await StepAsync(run.AnyNode(), snapshots => snapshots.BeginAsync(isImplicit: false)) is not { } snapshot) continue;
+            if (await StepAsync(run.AnyNode(), snapshots => snapshots.BeginAsync()) is not { } snapshot) continue;
             var copy = await (run.Workload.HasCollections ? CopyCollectionsAsync(snapshot, began) : CopyAsync(snapshot, began));
             if (copy is not null && await StepAsync(run.AnyNode(), snapshots => snapshots.ConfirmAsync(snapshot)) is null) copy = null;
             await StepAsync(run.AnyNode(), async snapshots => await snapshots.TryEndAsync(snapshot) ? snapshot : 0);

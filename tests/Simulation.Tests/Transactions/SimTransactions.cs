@@ -47,18 +47,7 @@ internal sealed class SimTransactions : IClusterClient
 
     public EventLoop Loop => throw new NotSupportedException();
 
-    /// <summary>False to act as if a member ran a release without transactions.</summary>
-    public bool IsSupported { get; set; } = true;
-
     private Simulation Simulation => _node.Simulation;
-
-    public bool AllNodesSupport(NodeFeature feature) => feature switch
-    {
-        NodeFeature.Transactions => IsSupported,
-        NodeFeature.VectorReads => Simulation.HasVectorReads,
-        NodeFeature.StepVectors => Simulation.HasStepVectors,
-        _ => true,
-    };
 
     public ValueTask DelayAsync(int milliseconds)
     {

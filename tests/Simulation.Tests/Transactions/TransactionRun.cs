@@ -43,9 +43,6 @@ internal sealed class TransactionRun
         (Workload, Keys) = (workload, [.. Enumerable.Range(0, workload.Keys).Select(number => $"key{seed % 7}/{number}")]);
         (History, Acknowledged, _clientFaults) = (new SerialHistory(Keys.Length), new long[Keys.Length], shape.OneOf([0, 0, 0.2]));
         (Bugs, _upkeep) = (new TransactionBugs(this, bug), new TransactionUpkeep(this));
-        // Some runs have a member of an earlier release, and read key by key.
-        Simulation.HasVectorReads = bug == TransactionBug.None ? shape.Of(0.75) : Bugs.IsInVectorReads || Bugs.IsInChains;
-        Simulation.HasStepVectors = bug == TransactionBug.None ? shape.Of(0.75) : Bugs.IsInChains;
         if (bug == TransactionBug.None) Simulation.LoopCount = shape.OneOf([1, 3]);
         var steps = new StepFaults(this, Chance);
         Simulation.InterceptStep = async (node, request, send) =>

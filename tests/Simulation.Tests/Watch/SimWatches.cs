@@ -35,7 +35,6 @@ internal sealed class SimWatches : IWatchPort
             {
                 TimeoutMilliseconds = 250,
                 PageKeys = shape.PageKeys,
-                SupportsWatch = member => !Released.Contains(member),
                 IsReachableFrom = (peer, member) => node.Simulation.NodeOf(peer) is { IsUp: true } observer && observer.IsReachable(member),
             },
             this);
@@ -45,9 +44,6 @@ internal sealed class SimWatches : IWatchPort
     public ChangeLog Log { get; private set; } = null!;
 
     public bool HasHandedOver => _hub.HasHandedOver;
-
-    /// <summary>Set by a scenario: the members that this node believes to run an older release.</summary>
-    public HashSet<ReplicaId> Released { get; } = [];
 
     /// <summary>The number of agreed reads that the hub has made.</summary>
     public int Reads { get; private set; }

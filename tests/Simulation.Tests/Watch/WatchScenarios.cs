@@ -419,17 +419,6 @@ public sealed class WatchScenarios
         Assert.True(Watch(A, Prefix).IsCaughtUp);
     }
 
-    [Fact]
-    public void Member_with_an_older_release_should_end_and_reject_watches()
-    {
-        var running = Watch(A, Prefix);
-
-        A.Watches!.Released.Add(C.Id);
-        _cluster.Wait(1_100);
-
-        Assert.All([running, Watch(A, Prefix)], watcher => Assert.Equal(new WatchUnsupported("C"), watcher.Failure));
-    }
-
     private static Simulation Start(WatchSettings settings, int nodes = 3)
     {
         var cluster = Simulation.With(Faults.None, seed: 1, nodes, isModelled: false, watches: new WatchShape(settings));

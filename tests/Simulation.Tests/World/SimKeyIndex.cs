@@ -66,7 +66,7 @@ internal sealed class SimKeyIndex(SimNode node)
             Steps = new KeyIndexSteps(rowLimit: 1 + _random.Next(3)),
             BacklogLimitBytes = 32,
             VerifiedTime = () => _checkedTime ?? node.Clocks.VerifiedMilliseconds,
-            StoresExpiry = () => GatedFeature.IndexedExpiry.IsEnabledIn(node.Ring.Document),
+            StoresExpiry = () => true,
         };
         _index.Declare(node.Ring.StoredIndexes);
         _notes = new StoreNotes(leaves: null, _index);

@@ -71,7 +71,6 @@ internal sealed class SimLane : ILanePort
     /// <summary>Queues a request, unless it is lost.</summary>
     public void Transmit(LaneWork work)
     {
-        if (work.Request is RelayedWrite && !_peer.SupportsRelays) throw new SimulationFault($"{_peer} cannot decode a relayed write.");
         if (Simulation.Network.Loses(_node, _peer, (work.Request as RelayedWrite)?.Request ?? work.Request)) return;
         Open();
         Send(work);

@@ -128,9 +128,6 @@ internal sealed class SimNode : ICoordinatorPort
     /// <summary>True if the node has been replaced, and never starts again.</summary>
     public bool IsRetired { get; private set; }
 
-    /// <summary>False to act as if the node ran a release without <see cref="NodeFeature.Relays"/>.</summary>
-    public bool SupportsRelays { get; set; } = true;
-
     /// <summary>False for a planted bug: the node does not tell its peers that it has crashed.</summary>
     public bool ReportsCrashes { get; set; } = true;
 
@@ -226,8 +223,8 @@ internal sealed class SimNode : ICoordinatorPort
     /// <summary>Null for a component that sends no writes.</summary>
     public SimRelays? RelaysOf(SimAsker caller) => caller switch
     {
-        SimAsker.Coordinator when SupportsRelays => _writeRelays,
-        SimAsker.Handoff when SupportsRelays => _hintRelays,
+        SimAsker.Coordinator => _writeRelays,
+        SimAsker.Handoff => _hintRelays,
         _ => null,
     };
 

@@ -84,14 +84,7 @@ internal sealed class SimRequestHost : IRequestHost, IPeerView
         return _node.CatchUp.IsBehind(token, this, _node.Replica.Purges) && !(Simulation.Bug == PlantedBug.CaughtUpTooEarly && isAnyHeard);
     }
 
-    public bool Supports(ReplicaId member, NodeFeature feature) => feature switch
-    {
-        NodeFeature.Relays => Simulation.NodeOf(member).SupportsRelays,
-        NodeFeature.ThirdCopies => Simulation.RequiresThirdCopies,
-        _ => true,
-    };
-
-    public bool AllSupport(NodeFeature feature) => true;
+    public bool Has(ReplicaId member, NodeFeature feature) => feature != NodeFeature.ThirdCopies || Simulation.RequiresThirdCopies;
 
     public NotReady? WhyNotReady(Ring? ring) => ring?.MemberOf(Self) is null ? new NotReady("it is in no ring") : null;
 

@@ -148,12 +148,6 @@ internal sealed class Simulation
     /// <summary>Drives ring changes and partition moves.</summary>
     public SimMoves Moves { get; }
 
-    /// <summary>False to act as if a member ran a release without vectored reads.</summary>
-    public bool HasVectorReads { get; set; } = true;
-
-    /// <summary>False to act as if a member ran a release without vectors of steps. Batches are then not chained either.</summary>
-    public bool HasStepVectors { get; set; } = true;
-
     /// <summary>The event loops on which each process runs transactions and key queues. Set it before the first of those.</summary>
     public int LoopCount { get; set; } = 1;
 

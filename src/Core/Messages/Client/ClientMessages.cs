@@ -180,7 +180,7 @@ public sealed record Put : WriteRequest
 
     /// <summary>
     /// The exact expiry time from an earlier response, in Unix milliseconds, which lets an update preserve it. Requires
-    /// <see cref="TimeToLive"/>, which nodes of earlier releases use instead.
+    /// <see cref="TimeToLive"/>.
     /// </summary>
     public long? ExpiresAtUnixMilliseconds
     {
@@ -242,12 +242,10 @@ public sealed record Scan : IClientRequest, IListing
     /// <summary>The maximum number of rows in the page, from 1 to 1,000.</summary>
     public int Limit { get; init; } = 1000;
 
-    /// <summary>
-    /// Limits the scan to keys with this prefix. Nodes of earlier releases ignore it, so the client must also filter the results.
-    /// </summary>
+    /// <summary>Limits the scan to keys with this prefix.</summary>
     public ReadOnlyMemory<byte> Prefix { get; init; }
 
-    /// <summary>True to return rows without their values. Nodes of earlier releases ignore this flag.</summary>
+    /// <summary>True to return rows without their values.</summary>
     public bool OmitsValues { get; init; }
 
     /// <summary>How long the node waits before it returns <see cref="RequestTimeout"/>; null for the node's default.</summary>
@@ -276,11 +274,11 @@ public abstract record ClientReply : IProtocolMessage
 
     /// <summary>
     /// True if another data center served a get, put or delete, because the local owners could not. A read can then miss local writes, and
-    /// local reads can miss a write until it is replicated. Always false from nodes before version 0.5.0.
+    /// local reads can miss a write until it is replicated.
     /// </summary>
     public bool IsRemote { get; init; }
 
-    /// <summary>True if the coordinator paces the key (<see cref="PacedKeys"/>). Always false from nodes before version 0.5.0.</summary>
+    /// <summary>True if the coordinator paces the key (<see cref="PacedKeys"/>).</summary>
     internal bool IsPaced { get; init; }
 
     /// <summary>Formats the response for logs, with its key as text.</summary>
@@ -337,7 +335,7 @@ public sealed record VersionedValue(ReadOnlyMemory<byte> Value, string ContentTy
     /// <summary>The remaining TTL according to the coordinator's clock; null if the value does not expire.</summary>
     public TimeSpan? TimeToLive { get; init; }
 
-    /// <summary>The write time according to the coordinator's clock; 0 from nodes of earlier releases.</summary>
+    /// <summary>The write time according to the coordinator's clock.</summary>
     public HybridTimestamp WrittenAt { get; init; }
 
     /// <summary>Converts a sibling to the form that a read at <paramref name="now"/> returns.</summary>
@@ -373,7 +371,7 @@ public sealed record Found(
 
     /// <summary>
     /// For a strict get (<see cref="Get.IsStrict"/>), true if each of the R owners holds exactly these versions. Any later read with an
-    /// overlapping quorum then returns these versions or newer ones. Always false from nodes of earlier releases.
+    /// overlapping quorum then returns these versions or newer ones.
     /// </summary>
     public bool IsAgreed { get; init; }
 

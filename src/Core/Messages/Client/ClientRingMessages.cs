@@ -8,7 +8,7 @@ namespace AkkaKv.Protocol;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClientRingQuery : IProtocolMessage
 {
-    /// <summary>The epoch of the client's ring; 0 for none. A release before 0.5.0 ignores it, and sends the whole ring.</summary>
+    /// <summary>The epoch of the client's ring; 0 for none.</summary>
     internal long KnownEpoch { get; init; }
 
     /// <summary>The owners to which the client has no lane. They may have restarted on another port.</summary>

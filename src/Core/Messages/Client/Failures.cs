@@ -44,7 +44,6 @@ public abstract record RequestFailure : ClientReply
 /// <param name="Reachable">The number of reachable replicas in that data center.</param>
 public sealed record NotEnoughReplicas(int Required, int Reachable) : RequestFailure
 {
-    // Earlier releases recognize these three texts, so they must not change.
     internal const string ReadOnlyReplica = "A replica is read-only, which usually means that its disk is full.";
     internal const string UnavailableReceipt = "The replicas that store the result of this write ID are down, so use a new write ID.";
     internal const string DownNodes = "These nodes are down or unreachable: ";
@@ -76,7 +75,6 @@ public sealed record NotEnoughReplicas(int Required, int Reachable) : RequestFai
 /// <param name="Required">W or R for the data center with the most missing responses.</param>
 public sealed record RequestTimeout(int Acks, int Required) : RequestFailure
 {
-    // Earlier releases recognize these two texts, so they must not change.
     internal const string ExpiredWriteId = "The write ID is too old for the cluster to know the result.";
     internal const string RestoredKeys = "The transaction has committed, but a restore may have replaced its writes.";
 
@@ -234,7 +232,6 @@ public sealed record BadContext(string Reason) : RequestFailure
 /// <param name="Reason">A description of the problem.</param>
 public sealed record BadRequest(string Reason) : RequestFailure
 {
-    // Earlier releases recognize this text, so it must not change.
     internal const string StampAhead = "The write ID's timestamp is more than a day in the future. Correct the client's clock.";
 
     /// <summary>The name of the limit that the request exceeds, as in metrics; null for any other problem. It stays on the node.</summary>

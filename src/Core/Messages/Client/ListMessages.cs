@@ -87,8 +87,8 @@ public sealed record KeyPage(ImmutableArray<ScanRow> Rows, ReadOnlyMemory<byte> 
 }
 
 /// <summary>
-/// Too few nodes have the complete index that a listing in key order or a query needs, because they run an older release or are still
-/// building it. A <see cref="Scan"/> works regardless. Clients do not retry this failure, because it can last for hours.
+/// Too few nodes have the complete index that a listing in key order or a query needs, because they are still building it. A
+/// <see cref="Scan"/> works regardless. Clients do not retry this failure, because it can last for hours.
 /// </summary>
 /// <param name="Reason">The cause, as a clause.</param>
 public sealed record IndexNotReady(string Reason) : RequestFailure

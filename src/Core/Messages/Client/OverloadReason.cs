@@ -3,7 +3,7 @@ namespace AkkaKv.Protocol;
 /// <summary>The limit that caused an <see cref="Overloaded"/>. The numbers are part of the wire format, and the names of metrics.</summary>
 internal enum OverloadReason
 {
-    /// <summary>From an earlier release, or from the client itself.</summary>
+    /// <summary>From the client itself.</summary>
     Unknown = 0,
 
     // On the wire, 1 and 2 stand for TooManyLogins and RateLimited.

@@ -4,7 +4,6 @@ namespace AkkaKv.Protocol;
 
 /// <summary>
 /// Carries the first attempts of several steps to the first owner of their keys. The response is a <see cref="StepResults"/> or a failure.
-/// Only nodes with <see cref="NodeFeature.StepVectors"/> understand it.
 /// </summary>
 /// <remarks>
 /// A vector is only transport: each step has its own write ID, ballot and outcome. Consecutive steps of one key are applied in order, and

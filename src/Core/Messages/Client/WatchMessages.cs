@@ -36,8 +36,7 @@ public sealed record WatchKeys : IWatchCommand
     internal bool IgnoresExpiry { get; init; }
 
     /// <summary>
-    /// Limits the watch of a prefix to the range of a feed's consumer, whose listings can be resumed at any point. Releases up to 0.4.0
-    /// ignore it.
+    /// Limits the watch of a prefix to the range of a feed's consumer, whose listings can be resumed at any point.
     /// </summary>
     internal KeyPart Part { get; init; }
 
@@ -96,7 +95,7 @@ public enum WatchResetReason
     ChangesLost = 2,
 }
 
-/// <summary>A member of the cluster runs a release that does not publish its changes. Clients do not retry this failure.</summary>
+/// <summary>A member does not publish its changes. No supported release returns this failure, but stored events may contain it.</summary>
 /// <param name="Node">The member's name.</param>
 public sealed record WatchUnsupported(string Node) : RequestFailure
 {

@@ -50,7 +50,7 @@ public sealed record TreeQuery(RepairRange Range, uint Level, ImmutableArray<uin
 
     /// <summary>
     /// For level 0, requests the full hashes of up to 2^n equal parts of each leaf instead of the leaf's own. The receiver may divide the
-    /// leaves less finely or not at all, as earlier releases do, which the length of its response shows.
+    /// leaves less finely or not at all, which the length of its response shows.
     /// </summary>
     internal uint SubleafBits { get; init; }
 

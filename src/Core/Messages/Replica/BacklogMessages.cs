@@ -3,8 +3,7 @@ using System.Collections.Immutable;
 namespace AkkaKv.Protocol;
 
 /// <summary>
-/// Asks a member about the writes that it has not delivered yet. The response is <see cref="BacklogReport"/>. Requires
-/// <see cref="NodeFeature.Version040"/>.
+/// Asks a member about the writes that it has not delivered yet. The response is <see cref="BacklogReport"/>.
 /// </summary>
 /// <param name="Targets">The members of the sender's data center that the sender can reach.</param>
 internal sealed record BacklogQuery(ImmutableArray<ReplicaId> Targets) : ReplicaRequest;
@@ -17,7 +16,7 @@ internal sealed record BacklogReport(long AgeMilliseconds, bool HasHints) : Repl
     /// <summary>How far the responding node's data center is behind that of the targets.</summary>
     public long LagMilliseconds { get; init; }
 
-    /// <summary>The report includes the hints of the members that were removed up to this ring epoch. 0 before version 0.5.0.</summary>
+    /// <summary>The report includes the hints of the members that were removed up to this ring epoch.</summary>
     public long RingEpoch { get; init; }
 
     /// <summary>The number of the node's current start if it has recently started after a crash; otherwise 0.</summary>

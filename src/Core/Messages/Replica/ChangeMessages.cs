@@ -11,8 +11,8 @@ internal readonly record struct KeyFilter(ReadOnlyMemory<byte> Key, bool IsPrefi
 }
 
 /// <summary>
-/// A request for a node's change log. The receiver must support <see cref="NodeFeature.Watch"/>. It responds with the rejection
-/// <see cref="RefusalReason.Changed"/> if it no longer has the session or the requested changes.
+/// A request for a node's change log. The receiver responds with the rejection <see cref="RefusalReason.Changed"/> if it no longer has
+/// the session or the requested changes.
 /// </summary>
 internal abstract record ChangeRequest : ReplicaRequest;
 
@@ -53,16 +53,7 @@ internal sealed record CommittedChange(long Position, ReadOnlyMemory<byte> Key, 
 /// <param name="Through">The session has no other change up to this position.</param>
 internal sealed record ChangeBatch(ImmutableArray<CommittedChange> Changes, long Through) : ReplicaReply;
 
-/// <summary>How releases up to 0.4.0 resume a watch. Later ones reject it, which resets the watch.</summary>
-/// <param name="Prefix">A prefix that some session subscribes to, or did recently.</param>
-/// <param name="After">The position.</param>
-/// <param name="From">The first key of the page.</param>
-internal sealed record ChangeReplay(ReadOnlyMemory<byte> Prefix, long After, ReadOnlyMemory<byte> From) : ChangeRequest;
-
-/// <summary>
-/// Requests logged changes in order. The response is <see cref="ChangePage"/>. The receiver must support
-/// <see cref="NodeFeature.ChangeLogs"/>.
-/// </summary>
+/// <summary>Requests logged changes in order. The response is <see cref="ChangePage"/>.</summary>
 /// <param name="Prefix">The prefix of the keys.</param>
 /// <param name="Origin">The member that logged the changes: the receiver, or a former member whose log it may have inherited.</param>
 /// <param name="After">The position after which to read.</param>

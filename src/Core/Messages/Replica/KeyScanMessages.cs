@@ -4,7 +4,7 @@ namespace AkkaKv.Protocol;
 
 /// <summary>
 /// Requests a page of a node's keys in byte order, from the key indexes of all its stores. The response is <see cref="ReplicaKeys"/> or
-/// <see cref="ReplicaRefusal"/>. The receiver must support <see cref="NodeFeature.KeyIndex"/>.
+/// <see cref="ReplicaRefusal"/>.
 /// </summary>
 /// <param name="From">The first key of the range, without a token; empty for no lower bound.</param>
 /// <param name="Until">The first key after the range; empty for no upper bound.</param>

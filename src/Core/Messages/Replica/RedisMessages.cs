@@ -3,7 +3,7 @@ namespace AkkaKv.Protocol;
 /// <summary>A request for a node's Redis server. The receiver must report <see cref="NodeFeature.Channels"/>.</summary>
 internal abstract record RedisRequest : ReplicaRequest;
 
-/// <summary>Commits Redis commands at most once. The receiver must also report <see cref="NodeFeature.Transactions"/>.</summary>
+/// <summary>Commits Redis commands at most once.</summary>
 internal sealed record ForwardCommands(Wire.ForwardCommands Body) : RedisRequest;
 
 /// <summary>The committed outcome of <see cref="ForwardCommands"/>. After any other response, the outcome is unknown.</summary>

@@ -10,8 +10,7 @@ namespace AkkaKv.Protocol;
 internal abstract record RegisterRequest(ReadOnlyMemory<byte> Key) : ReplicaRequest
 {
     /// <summary>
-    /// An owner whose accepted record is larger responds with <see cref="RegisterVote.Accepted"/> instead; 0 for no limit. Earlier releases
-    /// ignore the limit.
+    /// An owner whose accepted record is larger responds with <see cref="RegisterVote.Accepted"/> instead; 0 for no limit.
     /// </summary>
     public int RegisterLimitBytes { get; init; }
 
@@ -56,7 +55,7 @@ internal sealed record RegisterVote(bool IsGranted, Ballot Promised) : ReplicaRe
     /// </summary>
     public ReadOnlyMemory<byte> Record { get; init; }
 
-    /// <summary>True if a queried key has no row, not even a promise. Earlier releases never set this.</summary>
+    /// <summary>True if a queried key has no row, not even a promise.</summary>
     public bool IsNewKey { get; init; }
 
     /// <summary>The ballot of a record that exceeds <see cref="RegisterRequest.RegisterLimitBytes"/>; otherwise the default.</summary>

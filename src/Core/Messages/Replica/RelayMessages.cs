@@ -9,7 +9,7 @@ internal readonly record struct RelayTarget(ReplicaId Replica, ulong Number);
 
 /// <summary>
 /// A write for several replicas in one data center. The receiver passes it to the targets and executes it. Each replica responds directly
-/// to the origin, as if it had received <paramref name="Request"/> from there. Requires <see cref="NodeFeature.Relays"/>.
+/// to the origin, as if it had received <paramref name="Request"/> from there.
 /// </summary>
 /// <param name="Origin">The node that made the request.</param>
 /// <param name="Request">A <see cref="ReplicaStore"/>, <see cref="RegisterAccept"/> or <see cref="RecordPush"/>.</param>

@@ -75,7 +75,7 @@ public sealed record ReplicaStore(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte>
 
     /// <summary>
     /// True if the record's empty values stand for values that the receiver should already hold. If it lacks one, it responds with
-    /// <see cref="RefusalReason.MissingValues"/>. Requires <see cref="NodeFeature.Version040"/>.
+    /// <see cref="RefusalReason.MissingValues"/>.
     /// </summary>
     internal bool OmitsValues { get; init; }
 
@@ -142,17 +142,15 @@ public sealed record ReplicaScan(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte>
     /// </summary>
     public ulong PurgeNumber { get; init; }
 
-    /// <summary>
-    /// Limits the scan to keys with this prefix. Replicas of earlier releases ignore it, so the sender must also filter the results.
-    /// </summary>
+    /// <summary>Limits the scan to keys with this prefix.</summary>
     public ReadOnlyMemory<byte> KeyPrefix { get; init; }
 
-    /// <summary>True to return records without their values. Replicas of earlier releases ignore this flag.</summary>
+    /// <summary>True to return records without their values.</summary>
     public bool OmitsValues { get; init; }
 
     /// <summary>
     /// If not 0, the response has only the first token of each partition of which the replica has rows. The replica must use the ring with
-    /// this epoch. Requires <see cref="NodeFeature.PartitionSurveys"/>.
+    /// this epoch.
     /// </summary>
     internal long SurveyEpoch { get; init; }
 }

@@ -4,7 +4,7 @@ namespace AkkaKv.Protocol;
 
 /// <summary>
 /// Requests the accepted ballots of several strong keys from one of their owners. The response is a <see cref="RegisterVector"/> or a
-/// <see cref="ReplicaRefusal"/>. Only nodes with <see cref="NodeFeature.VectorReads"/> understand it.
+/// <see cref="ReplicaRefusal"/>.
 /// </summary>
 /// <param name="Keys">At most <see cref="MaximumKeys"/>. A key may appear more than once.</param>
 internal sealed record RegisterVectorQuery(ImmutableArray<ReadOnlyMemory<byte>> Keys) : ReplicaRequest

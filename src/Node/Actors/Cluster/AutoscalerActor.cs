@@ -15,7 +15,6 @@ namespace AkkaKv.Node;
 /// <code>
 /// Tick         queries the members for their load, the providers for their node counts, and waiting nodes for their disk space
 /// NodeReport   from a member
-/// LoadReport   from a member whose release has no NodeReport
 /// Surveyed     the responses of the providers and the waiting nodes; starts the next step
 /// Acted        the step has finished or failed
 /// </code>
@@ -54,8 +53,7 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
         _providers = NodeProviders.Create(_settings);
         _controller = new ScalingController(_settings);
         Receive<Tick>(_ => OnTick());
-        Receive<NodeReport>(report => OnReport(new ReplicaId(report.Replica), name => NodeLoad.Of(name, report)));
-        Receive<LoadReport>(report => OnReport(new ReplicaId(report.Replica), name => NodeLoad.Of(name, report)));
+        Receive<NodeReport>(OnReport);
         Receive<Surveyed>(OnSurveyed);
         Receive<Acted>(OnActed);
     }
@@ -92,7 +90,7 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
     {
         if (_parts.Lifecycle.ActiveRing is not { } ring) return;
         var wasLeader = _isLeader;
-        _isLeader = AutoscalerLeadership.IsLeader(ring, _node.Self, _parts.Peers.IsReachable, _parts.Reports.AutoscalerRoleOf);
+        _isLeader = AutoscalerLeadership.IsLeader(ring, _node.Self, _parts.Peers.IsReachable, _parts.Reports.MayRunAutoscaler);
         if (!_isLeader)
         {
             _parts.Autoscaler.Clear();
@@ -119,16 +117,14 @@ internal sealed class AutoscalerActor : ReceiveActor, IWithTimers, IDisposable
         {
             var at = _parts.Peers.Addresses.Of(member);
             var address = member.ReplicaId == _node.Self ? self : new Address(self.Protocol, self.System, at.Host, at.Port);
-            object query = _parts.Peers.Features.Knows(member.ReplicaId, NodeFeature.NodeReports)
-                ? new NodeReportQuery(WithHistory: false)
-                : new LoadQuery(ring.Epoch);
-            Context.ActorSelection(new RootActorPath(address) + MemberActors.ReporterPath).Tell(query);
+            Context.ActorSelection(new RootActorPath(address) + MemberActors.ReporterPath).Tell(new NodeReportQuery(WithHistory: false));
         }
     }
 
-    private void OnReport(ReplicaId replica, Func<string, NodeLoad?> read)
+    private void OnReport(NodeReport report)
     {
-        if (read(_node.NameOf(replica)) is { } load) _reports[replica] = (load, Now);
+        var replica = new ReplicaId(report.Replica);
+        if (NodeLoad.Of(_node.NameOf(replica), report) is { } load) _reports[replica] = (load, Now);
     }
 
     /// <summary>Runs on the thread pool. A dry run needs only the names of the groups, and has no access to the providers.</summary>

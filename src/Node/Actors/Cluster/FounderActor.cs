@@ -45,7 +45,8 @@ internal sealed class FounderActor : ReceiveActor, IWithTimers
             (to, message) => _keepers[to].Tell(message, Self))
         {
             Validate = peers.Features.Validate,
-            Supports = peers.Features.Knows,
+            Has = peers.Features.Has,
+            VersionOf = peers.Features.VersionOf,
             UtcNow = node.Time.GetUtcNow,
         };
         Receive<Step>(_ => OnStep());

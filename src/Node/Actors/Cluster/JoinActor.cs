@@ -11,7 +11,8 @@ namespace AkkaKv.Node;
 /// singletons and down each other's nodes. So Akka is given only verified contacts: members with an open lane, or, while the node has no
 /// ring, the nodes that <see cref="ClusterSearch"/> has chosen.</para>
 /// <para>A node that has found an existing cluster joins only once it is in the ring, because Akka's gossip grows with the cluster. An
-/// embedded node does not wait, because its application may need the Akka cluster.</para>
+/// embedded node does not wait, because its application may need the Akka cluster. A held node (<see cref="UpgradeHold"/>) always waits,
+/// because the members would down it.</para>
 /// <code>
 /// Tick            passes the current contacts to Akka
 /// ActorIdentity   whether a seed runs a node; one that does not, such as a dedicated Akka seed, needs no verification
@@ -90,7 +91,7 @@ internal sealed class JoinActor : ReceiveActor, IWithTimers
         // An application that gives Akka its own seed nodes is responsible for them.
         if (_cluster.Settings.SeedNodes.Count > 0 && !IsFallbackDue) return;
         _hasFoundCluster |= _life.Search?.ClusterId is not null;
-        if (_node.Ring is null && _hasFoundCluster && !_isEmbedded)
+        if (_node.Hold.Ring is not null || (_node.Ring is null && _hasFoundCluster && !_isEmbedded))
         {
             // The timeouts count from the arrival of the ring. Otherwise, a first seed would form a second Akka cluster at once.
             _startedAt = Now;

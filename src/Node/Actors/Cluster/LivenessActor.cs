@@ -71,11 +71,7 @@ internal sealed class LivenessActor : ReceiveActor, IWithTimers
         UpdateAddresses(ring);
         var (now, akka) = (Now, _akka.Get(ring));
         foreach (var peer in _others.Keys)
-        {
-            var lane = _peers.States.GetValueOrDefault(peer);
-            _liveness.Lane(peer, lane is { IsOpen: true }, now, lane is { SupportsGossip: true });
-        }
-
+            _liveness.Lane(peer, _peers.States.GetValueOrDefault(peer) is { IsOpen: true }, now);
         if (akka != _view)
             _liveness.Hint(akka.Members.Where(member => member.IsUnreachable).Select(member => member.Replica).OfType<ReplicaId>());
         _view = akka;

@@ -10,7 +10,6 @@ namespace AkkaKv.Node;
 /// </summary>
 /// <remarks>
 /// <code>
-/// LoadQuery         -> LoadReport, for the autoscaler of an older release
 /// NodeReportQuery   -> NodeReport
 /// DiagnosticQuery   -> NodeReport, from MemberQueries
 /// Poll              refreshes the members' reports
@@ -23,7 +22,6 @@ internal sealed class LoadReporterActor : ReceiveActor, IWithTimers
 
     public LoadReporterActor(NodeParts node)
     {
-        Receive<LoadQuery>(_ => Sender.Tell(LoadOf(node)));
         Receive<NodeReportQuery>(query => Sender.Tell(new NodeReport(node.Context.Self.Value, SelfReport.Of(node, query.WithHistory))));
         var queries = node.Diagnostics.Members;
         var log = Context.GetLogger();
@@ -49,17 +47,4 @@ internal sealed class LoadReporterActor : ReceiveActor, IWithTimers
 
     /// <inheritdoc/>
     protected override void PreStart() => Timers.StartSingleTimer(nameof(Poll), new Poll(), PollIntervalPerMember);
-
-    private static LoadReport LoadOf(NodeParts node)
-    {
-        var load = node.Traffic.Load;
-        var (reads, writes) = (load.Statistics(ofWrites: false), load.Statistics(ofWrites: true));
-        var data = node.Disk.Stores.Select(store => store.Statistics.Tables)
-            .Sum(tables => tables.BytesPerLevel.Sum() + tables.MemtableBytes + tables.ClosedMemtableBytes);
-        var p99 = reads.P99 > writes.P99 ? reads.P99 : writes.P99;
-        // While the free space is unknown the disk may be full, and the autoscaler must not remove a node.
-        var free = DiskSpace.Of(node.Context.Settings.DataDirectory)?.Free ?? 0;
-        var requestsPerSecond = (long)Math.Round(reads.PerSecond + writes.PerSecond);
-        return new LoadReport(node.Context.Self.Value, requestsPerSecond, (long)p99.TotalMicroseconds, data, free);
-    }
 }

@@ -15,7 +15,7 @@ namespace AkkaKv.Node;
 /// clusters (<see cref="ForeignNodes"/>). An empty node also polls the nodes that call it, and chooses its cluster with a
 /// <see cref="ClusterSearch"/>.</para>
 /// <code>
-/// RingQuery                  -> RingNotice; RingAnswer without a ring, or for an earlier release
+/// RingQuery                  -> RingNotice; RingAnswer without a ring
 /// RingAnswer, RingNotice     adopts or fetches a newer ring; detects another cluster
 /// RingFetch                  -> the ring, as a delta if possible (RingCache)
 /// MemberCalled               without a ring: asks the member for its ring
@@ -27,7 +27,8 @@ namespace AkkaKv.Node;
 /// RetrySave                  writes a ring that the disk has refused
 /// LaneHello                  from a node without a ring or a lane: the features of its release
 /// RingBehind                 fetches a newer ring from the peer that has it
-/// Tick                       polls the other nodes; more often without a ring, or while members are unreachable after startup
+/// Tick                       polls the other nodes; more often without a ring, or while members are unreachable after startup;
+///                            with a held ring (UpgradeHold): proposes its finalization once all members are upgraded
 /// </code>
 /// <para>Each RingQuery and RingAnswer contains the sender's address. Members that restart at new addresses therefore find each other
 /// through the seed nodes and the Akka cluster, even if all of them moved. A member that has moved proposes a ring with its new address
@@ -61,12 +62,9 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     private readonly Cluster _cluster = Cluster.Get(Context.System);
     private readonly ILoggingAdapter _log = Context.GetLogger();
 
-    /// <summary>Its current ring is this node's ring, or else <see cref="_ringOfOthers"/>.</summary>
+    /// <summary>Its current ring is this node's ring, which may be held, or else <see cref="_ringOfOthers"/>.</summary>
     private readonly RingCache _rings = new();
     private readonly SpareSchedule _spare;
-
-    /// <summary>What members have reported just before a query. They may have been rolled back since their lanes were last open.</summary>
-    private readonly Dictionary<ReplicaId, bool> _acceptsDeltas = [];
     private (long Epoch, long At) _behindPoll;
 
     /// <summary>A decided ring that does not contain this node. While it is set, the node does not help to create another.</summary>
@@ -76,7 +74,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     private OutdatedRingWait? _outdated;
 
     /// <summary>The latest failure of each kind that was logged, so that a lasting failure is logged once.</summary>
-    private (string? Vote, string? Correction) _logged;
+    private (string? Vote, string? Correction, string? Hold) _logged;
 
     /// <summary>While this node has no ring: the nodes that have not responded to its latest poll.</summary>
     private readonly HashSet<Address> _unanswered = [];
@@ -88,6 +86,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     private readonly ClusterSearch _search;
     private readonly long _startedAt;
     private bool _isCorrecting;
+    private Task _finalizing = Task.CompletedTask;
     private bool _hasCheckedSettings;
     private long _ticks;
 
@@ -138,8 +137,8 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     /// <summary>Null until this node has been a member.</summary>
     private Guid? OwnClusterId => _node.Ring?.Document.ClusterId ?? _disk.Directory.ClusterId;
 
-    /// <summary>This node's ring; null if it has none.</summary>
-    private EncodedRing? OwnRing => _node.Ring is null ? null : _rings.Current;
+    /// <summary>This node's ring, which may be held; null if it has none.</summary>
+    private EncodedRing? OwnRing => _node.VotingRing is null ? null : _rings.Current;
 
     private string FirstRing => $"{_node.Settings.Cluster.Expect} nodes to form the first ring";
 
@@ -150,6 +149,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     protected override void PreStart()
     {
         if (_node.Ring is { } stored) Publish(stored, EncodedRing.Encode(stored.Document));
+        else if (_node.Hold.Ring is { } held) _rings.Use(EncodedRing.Encode(held.Document));
         else if (_outdated is not null) AwaitCurrentRing();
         else _life.WaitingFor = FirstRing;
         if (_disk.Ring.Unsaved is not null) ScheduleSave();
@@ -175,6 +175,12 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         if (_node.Ring is { } ring)
         {
             PollAsMember(ring);
+            return;
+        }
+
+        if (_node.Hold.Ring is { } held)
+        {
+            PollWhileHeld(held);
             return;
         }
 
@@ -209,6 +215,21 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
             Poll(address, hasLane: reached.Contains(address));
         CorrectAddress();
         Timers.StartSingleTimer(nameof(Tick), Tick.Instance, isDiscovering ? TickInterval : QuietTickInterval);
+    }
+
+    private void PollWhileHeld(Ring held)
+    {
+        CloseSilentConnections();
+        var members = held.Members.SelectMany(member => new[] { _peers.Addresses.Of(member), NodeAddress.InRing(member) });
+        foreach (var address in _seeds.Union(members)) Poll(At(address));
+        var waitingFor = _life.WaitingFor;
+        if (waitingFor != _logged.Hold) _log.Warning("This node serves no keys while it is waiting for {0}", waitingFor);
+        _logged.Hold = waitingFor;
+        if (_finalizing.Exception is { } failure)
+            _log.Warning("Failed to finalize the upgrade; will retry: {0}", failure.GetBaseException().Message);
+        if (_finalizing.IsCompleted)
+            _finalizing = _node.Hold.IsFinalizationDue(held) ? _changes.ProposeAsync(_node.Hold.Finalization().Apply) : Task.CompletedTask;
+        Timers.StartSingleTimer(nameof(Tick), Tick.Instance, TickInterval);
     }
 
     private void ContactAsSpare(RingDocument ring, List<NodeAddress> seedsAndCallers)
@@ -249,6 +270,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     /// <summary>The member decides whether this node joins immediately or waits for an operator.</summary>
     private void RequestJoin(Address member)
     {
+        if (_ringOfOthers is { } ring && UpgradeHold.Applies(ring.Document)) return;
         SendFeatures(KeeperAt(member));
         Context.ActorSelection(new RootActorPath(member) + RingChangesActor.Path).Tell(new JoinRequest(_life.Card()));
     }
@@ -291,34 +313,20 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     private void OnFeatures(LaneHello hello)
     {
         _peers.Features.Note(hello);
-        if (_node.Ring?.MemberOf(hello.Replica) is not null)
-            _acceptsDeltas[hello.Replica] = hello.Features.Contains(NodeFeature.RingDeltas);
+        _node.Hold.OnHello(hello);
     }
 
     private void OnQuery(RingQuery query)
     {
         RecordAddress(query.Card);
+        if (!_node.Hold.OnQuery(new ReplicaId(query.Card.Replica))) return;
         SendFeatures(Sender);
-        Sender.Tell(ResponseTo(new ReplicaId(query.Card.Replica)));
+        Sender.Tell(OwnRing is { } ring
+            ? new RingNotice(_life.Card(), ring.Version, [])
+            : new RingAnswer(_life.Card(), [], ConnectedMembers: 0));
         ReconnectIfUnheard(query.Card);
         OnCalled(Sender.Path.Address);
     }
-
-    private IControlMessage ResponseTo(ReplicaId caller)
-    {
-        if (OwnRing is not { } ring) return new RingAnswer(_life.Card(), [], ConnectedMembers: 0);
-        var hasLane = _peers.States.TryGetValue(caller, out var peer) && peer is { IsOpen: true, IsOpenFromThere: true };
-        // Only an open lane shows that a member's stored features are current. One that was rolled back too late never opens one.
-        if (!_acceptsDeltas.Remove(caller, out var acceptsDeltas))
-            acceptsDeltas = AcceptsDeltas(caller) && (hasLane || _node.Ring?.MemberOf(caller) is null);
-        if (acceptsDeltas) return new RingNotice(_life.Card(), ring.Version, []);
-
-        // An earlier release needs the whole ring, unless its lane shows that it has it.
-        var hasIt = hasLane && peer!.RingEpoch >= ring.Version.Epoch;
-        return new RingAnswer(_life.Card(), hasIt ? [] : ring.Bytes, ConnectedMembers: 0);
-    }
-
-    private bool AcceptsDeltas(ReplicaId replica) => replica != _node.Self && _peers.Features.Knows(replica, NodeFeature.RingDeltas);
 
     private void OnFetch(RingFetch fetch)
     {
@@ -328,7 +336,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     /// <summary>A node without a ring asks its callers for theirs, because its seeds may lead to no member.</summary>
     private void OnCalled(Address caller)
     {
-        if (_node.Ring is not null || caller.HasLocalScope || caller == _cluster.SelfAddress) return;
+        if (OwnRing is not null || caller.HasLocalScope || caller == _cluster.SelfAddress) return;
         if (!_search.Called(NodeAddress.Of(caller), Now)) return;
         Poll(caller);
         UpdateSearch();
@@ -343,8 +351,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
 
     /// <summary>
     /// Tells another node the features of this node's release. This must precede the node's <see cref="MemberCard"/>, which has no field
-    /// for them. Members send their features on their lanes, so they do this only for a query without one. The first release ignores
-    /// the message.
+    /// for them. Members send their features on their lanes, so they do this only for a query without one.
     /// </summary>
     private void SendFeatures(ICanTell keeper)
     {
@@ -385,7 +392,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     private void OnResponse(MemberCard card, EncodedRing? theirs)
     {
         var sender = Sender.Path.Address;
-        if (_node.Ring is null)
+        if (OwnRing is null)
         {
             // A spare is not in the Akka cluster, and must keep its choice even if all of its seeds are gone.
             var isAwaited = theirs is not null && theirs.Document.ClusterId == _ringOfOthers?.Document.ClusterId;
@@ -403,7 +410,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         _life.ForeignNodes.Forget(NodeAddress.Of(sender));
         RecordAddress(card);
         // Once there is a ring, a node counts as waiting only if it asks to join, because it may be part of another cluster.
-        if (_node.Ring is null) _peers.Waiting.Note(card);
+        if (OwnRing is null) _peers.Waiting.Note(card);
         if (theirs is not null) OnRing(theirs, card.Name);
         _outdated?.Responded(new ReplicaId(card.Replica));
         UseOutdatedIfNewest();
@@ -461,7 +468,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
 
     private void Vote(Func<IControlMessage> vote)
     {
-        if ((_node.Ring ?? _ringOfOthers)?.Document is { } decided)
+        if ((_node.VotingRing ?? _ringOfOthers)?.Document is { } decided)
         {
             // The first ring is already decided, so send it to the founder.
             Sender.Tell(new RingDecided(RingCodec.Encode(decided)));
@@ -481,7 +488,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
 
     private void OnEpoch(IControlMessage request)
     {
-        if (OwnRing is not { } ring) return;
+        if (OwnRing is not { } ring || IsFromEarlierRelease(request)) return;
         // A node that has lost its vote does not know what it has promised. A node whose ring is not on disk must keep its vote on that
         // ring, which a vote on the next one would replace.
         if ((_disk.Directory.IsVoteLost ? "its previous vote was lost to a corrupt file" : _disk.Ring.Failure) is { } obstacle)
@@ -492,11 +499,24 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
 
         var epoch = ring.Document.Epoch + 1;
         _next ??= new EpochVote(_node.Self, epoch, _disk.Directory.ReadVote(epoch));
-        var response = DeltaVotes.AsVoter(_next, request, ring, AcceptsDeltas, out var isChanged);
+        var response = DeltaVotes.AsVoter(_next, request, ring, out var isChanged);
         if (isChanged && TryStoreVote(_next.Acceptor, _next.Epoch) is { } failure) Abstain(failure);
         else if (response is not null) Sender.Tell(response);
         // The proposer has a newer ring, which this node must fetch before it can vote. The proposer will retry.
         else Poll(Sender.Path.Address);
+    }
+
+    /// <summary>To the members of an earlier release, a held node looks like one that is down.</summary>
+    private bool IsFromEarlierRelease(IControlMessage request)
+    {
+        Ballot? ballot = request switch
+        {
+            EpochPrepare prepare => prepare.Prepare.Ballot,
+            EpochAccept accept => accept.Accept.Ballot,
+            _ => null,
+        };
+        if (_node.Hold.Ring is null || ballot is not { Proposer: var proposer }) return false;
+        return _node.Hold.RunningVersionOf(new ReplicaId(proposer)) is not >= ClusterVersions.Minimum;
     }
 
     /// <summary>Returns null once the vote is durable; otherwise the failure, as a clause.</summary>
@@ -525,8 +545,10 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     private void OnRing(EncodedRing encoded, string source)
     {
         var document = encoded.Document;
-        if (_node.Ring?.Epoch >= document.Epoch) return;
+        if (_node.VotingRing?.Epoch >= document.Epoch) return;
         if (_outdated?.Offer(document) == false) return;
+        // Nodes that were left out of the finalization have forced this ring.
+        if (_node.Ring is not null && UpgradeHold.Applies(document)) return;
         _outdated = null;
         if (NodeFeatures.Obstacle(document, _node.Settings.Security) is { } obstacle)
         {
@@ -539,7 +561,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         var ring = _ringOfOthers is { } known && ReferenceEquals(known.Document, document) ? known : new Ring(document);
         if (ring.MemberOf(_node.Self) is null)
         {
-            if (_node.Ring is null) _rings.Use(encoded);
+            if (OwnRing is null) _rings.Use(encoded);
             OnRingOfOthers(ring, source);
             return;
         }
@@ -553,6 +575,14 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
                 _life.WaitingFor = $"its disk: {_disk.Ring.Failure}";
                 return;
             }
+        }
+
+        if (UpgradeHold.Applies(document))
+        {
+            _rings.Use(encoded);
+            _life.Hold(ring);
+            _changes.OnHeld(ring);
+            return;
         }
 
         _log.Info(
@@ -570,7 +600,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
     private void OnRetrySave()
     {
         if (_disk.Ring.Unsaved is not { } unsaved) Timers.Cancel(nameof(RetrySave));
-        else if (_node.Ring is null) OnRing(EncodedRing.Encode(unsaved), "another member");
+        else if (OwnRing is null) OnRing(EncodedRing.Encode(unsaved), "another member");
         else if (_disk.Ring.TrySave(unsaved)) _log.Info("Stored ring {0}", unsaved.Epoch);
     }
 
@@ -587,6 +617,12 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         _ringOfOthers = ring;
         _life.WaitingFor = $"a place in the ring: this node is not a member of cluster {ring.Document.ClusterId} (reported by {source})"
             + (ring.HasLeft(name) ? $"; '{name}' has left the ring, and can rejoin only with 'akkakv cluster join'" : "");
+        if (UpgradeHold.Applies(ring.Document))
+        {
+            _life.WaitingFor = $"the cluster {ring.Document.ClusterId} to be upgraded to version "
+                + $"{ClusterVersions.NameOf(ClusterVersions.Minimum)} or later and finalized, because this release cannot join an older one";
+        }
+
         if (ring.StateOf(_node.Self) is { } state)
         {
             var fate = state == RingMemberState.Lost ? "declared lost" : "removed from the ring";

@@ -56,7 +56,7 @@ internal sealed class RepairStarterActor : ReceiveActor, IWithTimers
     private void OnTick()
     {
         // Without Merkle trees, a round could never finish.
-        if (!_node.Settings.Repair.IsEnabled || !_peers.Features.AllKnow(NodeFeature.Reclaim) || _node.Ring is not { } ring) return;
+        if (!_node.Settings.Repair.IsEnabled || _node.Ring is not { } ring) return;
         var region = StartRegion();
         var (interval, now) = ((long)Settings.RoundInterval.TotalMilliseconds, _node.Clocks.PhysicalMilliseconds);
         foreach (var partition in MaintenanceOrder.PartitionsLedBy(ring, _node.Self))

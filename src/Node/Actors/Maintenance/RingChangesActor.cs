@@ -91,7 +91,7 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
         Receive<MoveReportQuery>(_ =>
         {
             _leadership.ExpectLeader(Now);
-            Sender.Tell(OwnReport());
+            if (_node.Hold.Ring is null) Sender.Tell(OwnReport());
         });
         Receive<MoveReport>(report => _reports.Take(report, Now));
         Receive<JoinRequest>(request => OnJoin(request.Card));
@@ -129,7 +129,7 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
             return;
         }
 
-        var timeout = ChangeTimeout + (_node.Ring is { } ring ? ExtraTimeFor(ring) : TimeSpan.Zero);
+        var timeout = ChangeTimeout + (_node.VotingRing is { } ring ? ExtraTimeFor(ring) : TimeSpan.Zero);
         _waiting.Enqueue((proposal, Now + (long)timeout.TotalMilliseconds));
         StartSteps();
         if (_waiting.Count == 1) Begin();
@@ -150,7 +150,7 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
         while (_waiting.TryPeek(out var first) && _attempt is null)
         {
             var decided = first.Proposal.Decided;
-            if (_node.Ring is not { } ring || ring.MemberOf(_node.Self) is null)
+            if (_node.VotingRing is not { } ring || ring.MemberOf(_node.Self) is null)
             {
                 decided.TrySetException(new RingChangeException("This node has no ring, or is not a member of it."));
             }
@@ -175,7 +175,7 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
                     if (first.Proposal.Change(ring.Document) is { } desired)
                     {
                         _peers.Features.Check(ring.Document, desired);
-                        Attempt(ring, RingCodec.Encode(desired));
+                        Attempt(ring, Encode(desired));
                         return;
                     }
 
@@ -191,6 +191,8 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
             _waiting.Dequeue();
         }
     }
+
+    private static byte[] Encode(RingDocument proposed) => RingCodec.Encode(proposed.Needing(PreviousRelease.UnevenOwners));
 
     /// <summary>Extra time to wait for votes on a large ring, which each member must decode and write to disk.</summary>
     private static TimeSpan ExtraTimeFor(Ring ring) => TimeSpan.FromMilliseconds(ring.Document.Partitions.Length / 8.0);
@@ -222,13 +224,13 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
         {
             case RingDecided decided:
                 Keeper(Context.Self.Path.Address).Tell(decided);
-                SendToVoters(attempt, replaced, decided);
+                Send(replaced.Members, DeltaVotes.Shorten(decided, attempt.Replaced));
                 var voters = replaced.Members.Where(member => member.IsPresent).Select(member => member.ReplicaId);
                 Send(RingCodec.Decode(decided.Ring).Members.ExceptBy(voters, member => member.ReplicaId), decided);
                 break;
             case { } next:
                 Keeper(Context.Self.Path.Address).Tell(next);
-                SendToVoters(attempt, replaced, next);
+                Send(replaced.Members, DeltaVotes.Shorten(next, attempt.Replaced));
                 break;
         }
 
@@ -275,7 +277,7 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
     private void OnForced(RingDocument ring)
     {
         _log.Warning("Ring {0} was forced by an operator without a vote of the members", ring.Epoch);
-        var forced = new RingDecided(RingCodec.Encode(ring));
+        var forced = new RingDecided(Encode(ring));
         Keeper(Context.Self.Path.Address).Tell(forced);
         Send(ring.Members, forced);
     }
@@ -313,10 +315,8 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
     /// The ring after the next step of the moves. If there is no such step, the ring that restores a replica count lowered by the first
     /// release's recovery. Null if neither applies.
     /// </summary>
-    private RingDocument? Next(RingDocument ring) => _reports.Next(ring)
-        ?? (RingCopies.Lowered(ring) is { } edit && _peers.Features.AllKnow(NodeFeature.WantedReplicas)
-            ? RingChange.Apply(ring, [edit])
-            : null);
+    private RingDocument? Next(RingDocument ring) =>
+        _reports.Next(ring) ?? (RingCopies.Lowered(ring) is { } edit ? RingChange.Apply(ring, [edit]) : null);
 
     private MoveReport OwnReport()
     {
@@ -354,14 +354,6 @@ internal sealed class RingChangesActor : ReceiveActor, IWithTimers
             decided));
 
         bool IsConnected(ReplicaId replica) => _peers.States.TryGetValue(replica, out var peer) && peer.IsOpen;
-    }
-
-    /// <summary>Sends a message that contains a ring. Only the voters of earlier releases get all of it.</summary>
-    private void SendToVoters(EpochProposer attempt, RingDocument replaced, IControlMessage message)
-    {
-        var byAcceptsDeltas = replaced.Members.ToLookup(member => _peers.Features.Knows(member.ReplicaId, NodeFeature.RingDeltas));
-        Send(byAcceptsDeltas[true], DeltaVotes.Shorten(message, attempt.Replaced));
-        Send(byAcceptsDeltas[false], message);
     }
 
     /// <summary>Sends a message to the ring keepers of the other members, once to each address.</summary>

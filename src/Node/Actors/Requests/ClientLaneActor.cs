@@ -31,10 +31,6 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
 {
     private const long WarningMilliseconds = 10_000;
 
-    /// <summary>The features that clients need to know about.</summary>
-    private static readonly NodeFeature[] ClientFeatures =
-        [NodeFeature.AccessControl, NodeFeature.Version030, NodeFeature.Version040, NodeFeature.Version050, NodeFeature.Version060];
-
     private readonly NodeContext _node;
     private readonly NodeDisk _disk;
     private readonly PeerTable _peers;
@@ -111,7 +107,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
         _mayIdle = hello.Features.Contains(NodeFeature.IdleClientLanes)
             && node.Ring?.Members.Count() > node.Settings.Liveness.FullMeshLimit;
         _outbox = new LaneOutbox(node.Settings.Lanes);
-        _outbox.Open(_session, hello.Features);
+        _outbox.Open(_session);
         _uploads = new LaneUploads(traffic.Memory);
         _inbox = new LaneInbox { AdmitsTransaction = TryBeginUpload };
         _inbox.Open(_session);
@@ -133,7 +129,7 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
             _node.Ring?.Document.ClusterId ?? Guid.Empty, _node.Self, _node.Settings.Name, _session, RingEpoch, _disk.Directory.Starts)
         {
             LanePort = _peers.Addresses.LanePortOf(_node.Self),
-            Features = _mayIdle ? [.. ClientFeatures, NodeFeature.IdleClientLanes] : [.. ClientFeatures],
+            Features = _mayIdle ? ClusterVersions.ClientWelcome.Add(NodeFeature.IdleClientLanes) : ClusterVersions.ClientWelcome,
         })
     {
         DataCenter = _node.Ring?.DataCenterOf(_node.Self) ?? "",
@@ -444,9 +440,9 @@ internal sealed class ClientLaneActor : ActorBase, IWithTimers, ILaneRequestPort
             return;
         }
 
-        if (reply.MaximumBytes > _outbox.MessageLimitBytes)
+        if (reply.MaximumBytes > LaneInbox.MaximumMergedBytes)
         {
-            SendResponse(number, new AnswerTooLarge(reply.MaximumBytes, _outbox.MessageLimitBytes));
+            SendResponse(number, new AnswerTooLarge(reply.MaximumBytes, LaneInbox.MaximumMergedBytes));
             return;
         }
 

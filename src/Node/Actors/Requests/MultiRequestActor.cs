@@ -33,7 +33,6 @@ internal sealed class MultiRequestActor : ReceiveActor
     private readonly IActorRef _router;
     private readonly NodeContext _node;
     private readonly Traffic _traffic;
-    private readonly Func<NodeFeature, bool> _allNodesSupport;
     private readonly Dictionary<ulong, Key> _keys = [];
     private readonly Dictionary<ulong, Key[]> _vectors = [];
     private readonly WaitQueue<Key> _waiting;
@@ -44,7 +43,6 @@ internal sealed class MultiRequestActor : ReceiveActor
     public MultiRequestActor(IActorRef router, NodeContext node, PeerTable peers, Traffic traffic)
     {
         (_router, _node, _traffic) = (router, node, traffic);
-        _allNodesSupport = peers.Features.AllKnow;
         _waiting = new WaitQueue<Key>(_ => HasRoom, Send, Expire);
         Receive<MultiRequest>(request => Accept(request, new PendingRequest(Sender, null, new MultiResponses(request)), request.Timeout));
         Receive<RouterRequest>(routed =>
@@ -113,7 +111,7 @@ internal sealed class MultiRequestActor : ReceiveActor
 
         var now = Now;
         var ring = _node.Ring!;
-        var usesVectors = request is MultiGet { Gets.Length: > 1 } && ReadKeys.IsSupported(ring, _allNodesSupport);
+        var usesVectors = request is MultiGet { Gets.Length: > 1 } && ReadKeys.IsSupported(ring);
         var together = new List<Key>();
         for (var index = 0; index < request.Requests.Count; index++)
         {

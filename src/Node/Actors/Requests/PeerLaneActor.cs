@@ -254,7 +254,7 @@ internal sealed class PeerLaneActor : LaneActor
         }
 
         _address.UseSender(Sender);
-        if (welcome.Self.HasLanePort && _node.Settings.HasLaneDoor) Connect(welcome);
+        if (welcome.Self.HasLanePort) Connect(welcome);
         else OpenOutbound(welcome);
     }
 
@@ -302,10 +302,9 @@ internal sealed class PeerLaneActor : LaneActor
         _peer.ReceivedAt = Now;
         _peer.Starts = welcome.Self.Starts;
         _peers.Restarted.OnConnected(_peer.ReplicaId, _peer.Starts);
-        _peer.SupportsGossip = welcome.Self.Features.Contains(NodeFeature.Gossip);
         _peer.Activity.Open(Now);
         _frameSentAt = Now - LaneActivity.KeepAliveMilliseconds;
-        _lane.Outbox.Open(welcome.Session, welcome.Self.Features);
+        _lane.Outbox.Open(welcome.Session);
         _heldResponses.SendTo(_lane);
         PublishOutbound(true, "");
         _delivery.NotifyOpened();
@@ -384,8 +383,6 @@ internal sealed class PeerLaneActor : LaneActor
         _isRetired = _peer.IsRemovedFrom(ring);
         _peer.Member = ring.MemberOf(_peer.ReplicaId) ?? _peer.Member;
         _lane.PeerName = _peer.Name;
-        // An earlier release answers this node's polls with the whole ring, until the lane has reported the new epoch.
-        if (!_peers.Features.Knows(_peer.ReplicaId, NodeFeature.RingDeltas)) _frameSentAt = Now - LaneActivity.KeepAliveMilliseconds;
         _handshake.OnRing(ring.Document);
         _lane.UseRing();
         _delivery.Flush();
@@ -497,7 +494,7 @@ internal sealed class PeerLaneActor : LaneActor
     }
 
     private void PublishOutbound(bool isOpen, string detail) => _peers.States[_peer.ReplicaId] =
-        new PeerState(isOpen, detail, _isInboundOpen) { RingEpoch = _peerRingEpoch, SupportsGossip = _peer.SupportsGossip };
+        new PeerState(isOpen, detail, _isInboundOpen) { RingEpoch = _peerRingEpoch };
 
     /// <summary>Publishes whether the inbound direction is open, and which ring the peer uses.</summary>
     /// <param name="isOpen">True once a frame of the session has arrived. Until then, the peer may not have received the welcome.</param>

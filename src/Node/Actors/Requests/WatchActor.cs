@@ -56,8 +56,6 @@ internal sealed class WatchActor : ActorBase, IWatchPort
         _members = new ReplicaSender(path, node.Self, _self);
         _environment = new WatchEnvironment(node.Self, node.Settings.Watch, node.Time, Random.Shared, peers.IsReachable)
         {
-            SupportsWatch = member => peers.Features.Knows(member, NodeFeature.Watch),
-            KeepsChanges = member => member == node.Self || peers.Features.Knows(member, NodeFeature.ChangeLogs),
             IsReachableFrom = (peer, member) => peers.Liveness.IsReachableFrom(peer, member, Monotonic.Milliseconds(node.Time)),
             CheckReadiness = () => life.Phase == NodePhase.Stopping ? new NotReady("it is stopping")
                 : node.Ring is null ? new NotReady($"it is waiting for {life.WaitingFor}")

@@ -89,27 +89,13 @@ internal static class AccessEdits
         policy.Find(name) ?? throw new RingChangeException($"There is no user '{name}'. Run 'akkakv user list' to list the users.");
 
     /// <summary>The next ring, with a new policy; null if the ring already has that policy. No partition is affected.</summary>
-    /// <remarks>A ring that is not finalized stores no revocations. A caller that depends on them must check that first.</remarks>
     public static RingDocument? Apply(RingDocument ring, AccessPolicy policy)
     {
-        var canRevoke = GatedFeature.CertificateRevocation.IsEnabledIn(ring);
-        policy = policy with { Revocations = canRevoke ? policy.Revocations.Bounded(policy.Users) : CertificateRevocations.None };
-        RequireRateLimits(ring, policy);
+        policy = policy with { Revocations = policy.Revocations.Bounded(policy.Users) };
         var encoded = AccessPolicyCodec.Encode(policy);
         if (encoded.AsSpan().SequenceEqual(AccessPolicyCodec.Encode(ring.Access))) return null;
         if (Validate(ring.Access, policy, encoded.Length) is { } error) throw new RingChangeException(error);
-        var next = ring.Needing(NodeFeature.AccessControl) with { Epoch = ring.Epoch + 1, Access = policy };
-        // Nothing of a rotation remains once it is finished, so earlier releases can use the ring again.
-        return RingSize.Marked(policy.Users.Any(user => user.OldPassword is not null)
-            ? next.Needing(NodeFeature.PasswordRotation)
-            : next with { Features = next.Features.Remove(NodeFeature.PasswordRotation) });
-    }
-
-    /// <summary>Rejects rate limits until the upgrade is finalized, because an earlier release would drop them from the ring.</summary>
-    public static void RequireRateLimits(RingDocument ring, AccessPolicy policy)
-    {
-        if (!GatedFeature.RateLimits.IsEnabledIn(ring) && policy.Users.Any(user => user.Limit != default))
-            throw new RingChangeException(GatedFeature.RateLimits.Refusal);
+        return ring with { Epoch = ring.Epoch + 1, Access = policy };
     }
 
     private static string? Validate(AccessPolicy before, AccessPolicy policy, int bytes)

@@ -206,12 +206,12 @@ internal sealed class Liveness
         }
     }
 
-    /// <summary>Records whether the lane to a member is open, and whether the member has <see cref="NodeFeature.Gossip"/>.</summary>
-    public void Lane(ReplicaId peer, bool isOpen, long now, bool supportsGossip = false)
+    /// <summary>Records whether the lane to a member is open.</summary>
+    public void Lane(ReplicaId peer, bool isOpen, long now)
     {
         lock (_gate)
         {
-            if (_peers.TryGetValue(peer, out var evidence)) evidence.Lane(isOpen, supportsGossip, now);
+            if (_peers.TryGetValue(peer, out var evidence)) evidence.Lane(isOpen, now);
         }
     }
 

@@ -35,7 +35,6 @@ internal sealed class PeerEvidence
     private long _suspectedAt;
     private bool _isLaneOpen;
     private bool _wasLaneOpen;
-    private bool _supportsGossip;
     private long _closedAt;
     private long? _healthySince;
     private long? _echoChangedAt;
@@ -83,10 +82,10 @@ internal sealed class PeerEvidence
     public bool SuspectsThisNode { get; set; }
 
     /// <summary>
-    /// True if the member needs a heartbeat every interval even if it is not a neighbor: its release expects one, or something is wrong
-    /// between the two nodes.
+    /// True if the member needs a heartbeat every interval even if it is not a neighbor, because something is wrong between
+    /// the two nodes.
     /// </summary>
-    public bool NeedsWatching => !_supportsGossip || !_isLaneOpen || IsSuspected || SuspectsThisNode;
+    public bool NeedsWatching => !_isLaneOpen || IsSuspected || SuspectsThisNode;
 
     /// <summary>The suspicion that this node reports to other members.</summary>
     public Suspicion SuspicionOf(ReplicaId subject) => new(subject, Known);
@@ -146,10 +145,9 @@ internal sealed class PeerEvidence
         return true;
     }
 
-    /// <summary>Records whether the member's lane is open, and whether the member has <see cref="NodeFeature.Gossip"/>.</summary>
-    public void Lane(bool isOpen, bool supportsGossip, long now)
+    /// <summary>Records whether the member's lane is open.</summary>
+    public void Lane(bool isOpen, long now)
     {
-        _supportsGossip = supportsGossip;
         if (_isLaneOpen && !isOpen) _closedAt = now;
         _isLaneOpen = isOpen;
         _wasLaneOpen |= isOpen;

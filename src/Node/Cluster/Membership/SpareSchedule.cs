@@ -17,7 +17,6 @@ internal sealed class SpareSchedule(ReplicaId self)
 {
     public const long TickMilliseconds = 500;
 
-    /// <summary>A release before 0.5.0 forgets a spare after three of these rounds, whatever the size of the cluster.</summary>
     public const long ShortestRoundMilliseconds = 5_000;
 
     private const int TicksPerPoll = 5;
@@ -28,9 +27,8 @@ internal sealed class SpareSchedule(ReplicaId self)
     private long _told;
 
     /// <summary>The longest time between two reminders to the same member.</summary>
-    public static long RoundMilliseconds(RingDocument ring) => ring.Features.Contains(NodeFeature.Version050)
-        ? Math.Max(ShortestRoundMilliseconds, ring.Members.Count(member => member.IsPresent) * TickMilliseconds)
-        : ShortestRoundMilliseconds;
+    public static long RoundMilliseconds(RingDocument ring) =>
+        Math.Max(ShortestRoundMilliseconds, ring.Members.Count(member => member.IsPresent) * TickMilliseconds);
 
     /// <param name="ring">The ring that the spare waits to join.</param>
     /// <param name="seedsAndCallers">The other nodes that may lead to its members.</param>

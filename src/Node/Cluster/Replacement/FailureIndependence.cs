@@ -37,7 +37,7 @@ internal sealed class FailureIndependence
         var others = _evidence.Absent.Where(member => member != down).ToList();
         if (others.Count == 0) return null;
         if (!_evidence.HasThirdCopies)
-            return $"{others[0].Name} is not responding either, and a member runs an earlier release or lacks akkakv.cluster.replace-after";
+            return $"{others[0].Name} is not responding either, and a member lacks akkakv.cluster.replace-after";
         return FindOutage(down) ?? FindCoOwner(down, others) ?? FindCommonFailure(down, others);
     }
 

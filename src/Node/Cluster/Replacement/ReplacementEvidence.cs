@@ -3,10 +3,10 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>What a responding member has reported.</summary>
-/// <param name="Downtimes">The members that it sees as down; null if its release does not report them.</param>
+/// <param name="Downtimes">The members that it sees as down.</param>
 /// <param name="DataBytes">The size of its stores.</param>
 /// <param name="AvailableBytes">The disk space for data that moves to it; null if unknown.</param>
-internal sealed record WitnessReport(IReadOnlyDictionary<ReplicaId, TimeSpan>? Downtimes, long DataBytes, long? AvailableBytes);
+internal sealed record WitnessReport(IReadOnlyDictionary<ReplicaId, TimeSpan> Downtimes, long DataBytes, long? AvailableBytes);
 
 /// <summary>A node that is waiting to join the ring.</summary>
 internal sealed record SpareNode(MemberCard Card, long? AvailableBytes);
@@ -26,7 +26,7 @@ internal sealed record ReplacementEvidence(
 
     /// <summary>For how long a majority of the other members has seen a member down; zero if there is no such majority.</summary>
     public TimeSpan DowntimeOf(RingMember member) => Reports.Values
-        .Select(report => report.Downtimes?.GetValueOrDefault(member.ReplicaId) ?? TimeSpan.Zero)
+        .Select(report => report.Downtimes.GetValueOrDefault(member.ReplicaId))
         .OrderDescending().ElementAtOrDefault((Ring.Members.Count() - 1) / 2);
 
     public long? AvailableBytesOf(ReplicaId node) => Reports.TryGetValue(node, out var report)

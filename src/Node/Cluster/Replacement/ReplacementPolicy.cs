@@ -71,7 +71,6 @@ internal sealed class ReplacementPolicy(ReplacementEvidence evidence, TimeSpan r
         if (FindLostCoOwner(down) is { } earlier) return $"the replicas of {earlier.Name} are still being rebuilt from it";
         foreach (var (witness, report) in evidence.Reports)
         {
-            if (report.Downtimes is null) return $"{Ring.NameOf(witness)} runs an earlier release";
             if (!report.Downtimes.ContainsKey(down.ReplicaId)) return $"{Ring.NameOf(witness)} does not see it as down";
         }
 

@@ -42,7 +42,10 @@ internal sealed class FoundingProposal(
     public Func<RingDocument, string?> Validate { get; init; } = _ => null;
 
     /// <summary>Whether a present node has reported a feature.</summary>
-    public Func<ReplicaId, NodeFeature, bool> Supports { get; init; } = (_, _) => false;
+    public Func<ReplicaId, NodeFeature, bool> Has { get; init; } = (_, _) => false;
+
+    /// <summary>The version that a present node has reported.</summary>
+    public Func<ReplicaId, ClusterVersion> VersionOf { get; init; } = _ => ClusterVersions.Current;
 
     /// <summary>The wall clock, from which the cluster's revisions start.</summary>
     public Func<DateTimeOffset> UtcNow { get; init; } = () => DateTimeOffset.UnixEpoch;
@@ -158,10 +161,10 @@ internal sealed class FoundingProposal(
 
     private RingDocument NewRing(List<MemberCard> cards)
     {
-        var isEnforced = settings.StartsEnforced || cards.Any(card => Supports(new ReplicaId(card.Replica), NodeFeature.RequiresLogin));
+        var isEnforced = settings.StartsEnforced || cards.Any(card => Has(new ReplicaId(card.Replica), NodeFeature.RequiresLogin));
         var ring = RingFounding.Found(cards, settings with { StartsEnforced = isEnforced });
         ring = RingRecovery.WithFirstRevisionFloor(ring, UtcNow());
-        if (settings.StartsFinalized) ring = Finalization.OfFirstRing(ring, Supports);
+        ring = Finalization.OfFirstRing(ring, VersionOf);
         return DeclarationEdits.AddToFirst(ring, settings.Declarations);
     }
 

@@ -18,8 +18,7 @@ internal static class MaintenanceOrder
     public static IEnumerable<RingMember> Of(Ring ring, int partition)
     {
         var owners = ring.OwnersOf(partition);
-        // Earlier releases expect the first owner to lead. If nodes disagreed, some partitions would have no leader.
-        if (ring.DataCenters.Length < 2 || !GatedFeature.RotatingMaintenance.IsEnabledIn(ring.Document)) return owners;
+        if (ring.DataCenters.Length < 2) return owners;
         var candidates = owners.RemoveAll(owner => ring.Tiebreakers.Contains(owner.DataCenter));
         if (candidates.IsEmpty) return owners;
         var dataCenter = candidates[partition % candidates.Length].DataCenter;

@@ -162,8 +162,7 @@ internal sealed class PeerProgressFile
         {
             var before = _peers.GetValueOrDefault(hello.Replica) ?? new PeerMemory(0, 0, [], []);
             if (hello.Starts < before.Starts) return;
-            // Older releases report no stores, so keep the recorded ones.
-            var stores = hello.Stores.IsEmpty ? before.Stores : [.. hello.Stores.Select(Furthest)];
+            ImmutableArray<StoreProgress> stores = [.. hello.Stores.Select(Furthest)];
             var gone = before.GoneStores.Union(before.Stores.Select(store => store.Store).Except(stores.Select(store => store.Store)));
             if (gone.Count > GoneLimit) gone = [.. gone.Order().Skip(gone.Count - GoneLimit)];
             if (before.Starts == hello.Starts && before.Process == hello.Process && before.Stores.SequenceEqual(stores)

@@ -143,9 +143,8 @@ internal sealed class Ring
     /// <summary>True while any partition is moving to other owners.</summary>
     public bool IsMoving => Document.Partitions.Any(partition => partition.Phase != MovePhase.None);
 
-    /// <summary>The ring's mark term, which grows whenever a member is lost or removed; 0 while nodes keep no stray marks.</summary>
-    public static uint MarkTermOf(RingDocument ring) =>
-        GatedFeature.LocalPurges.IsEnabledIn(ring) ? 1 + (uint)ring.Members.Count(member => !member.IsPresent) : 0;
+    /// <summary>The ring's mark term, which grows whenever a member is lost or removed.</summary>
+    public static uint MarkTermOf(RingDocument ring) => 1 + (uint)ring.Members.Count(member => !member.IsPresent);
 
     public int PartitionOf(Token token) => _shift == 64 ? 0 : (int)(token.Value >> _shift);
 
@@ -157,14 +156,12 @@ internal sealed class Ring
 
     /// <summary>
     /// An order-independent hash of the partition's old and new owners. The sender and the receiver of a purge command must agree on them.
-    /// Otherwise one of them could mistake a node for an owner, and that node would never be checked for stray copies. Without stray marks,
-    /// they must also agree on the members.
+    /// Otherwise one of them could mistake a node for an owner, and that node would never be checked for stray copies.
     /// </summary>
     public ulong PurgeDigestOf(int partition)
     {
         var ids = new List<ulong> { (ulong)Document.Partitions.Length };
-        if (MarkTerm == 0) ids.AddRange(Members.Select(member => member.ReplicaId.Value).Order());
-        else ids.AddRange([(ulong)PartitionAt(partition).ChangedInEpoch, (ulong)Document.Generation]);
+        ids.AddRange([(ulong)PartitionAt(partition).ChangedInEpoch, (ulong)Document.Generation]);
         ids.Add(0);
         ids.AddRange(WriteOwnerIdsOf(partition).Select(owner => owner.Value).Order());
         var bytes = new byte[ids.Count * sizeof(ulong)];
@@ -370,23 +367,8 @@ internal sealed class Ring
                 throw new InvalidDataException("A partition lists survivors of a recovery, but has no pending move.");
             if (partition.Owners.IsEmpty || partition.Owners.Distinct().Count() != partition.Owners.Length)
                 throw new InvalidDataException($"A partition has missing or duplicate owners: [{string.Join(',', partition.Owners)}].");
-            // The owner list from before a move may have a different length, because N has changed or some owners are lost.
-            Validate(document, partition.Target);
-        }
-    }
-
-    private static void Validate(RingDocument document, ImmutableArray<int> owners)
-    {
-        // With this feature, the lists determine the owner count, regardless of the document's N.
-        if (document.Features.Contains(NodeFeature.WantedReplicas) && !owners.IsEmpty && owners.Distinct().Count() == owners.Length) return;
-        if (owners.Length != document.Replicas || owners.Distinct().Count() != owners.Length)
-            throw new InvalidDataException($"Expected {document.Replicas} distinct partition owners, found [{string.Join(',', owners)}].");
-        foreach (var dataCenter in document.DataCenters)
-        {
-            var count = owners.Count(index => document.Members[index].DataCenter == dataCenter.Name);
-            if (count != dataCenter.Replicas)
-                throw new InvalidDataException(
-                    $"A partition has {count} owners in data center {dataCenter.Name}, not {dataCenter.Replicas}.");
+            if (partition.Next.Distinct().Count() != partition.Next.Length)
+                throw new InvalidDataException($"A partition moves to duplicate owners: [{string.Join(',', partition.Next)}].");
         }
     }
 

@@ -26,16 +26,15 @@ internal static class RingFounding
             Partitions = [.. ClaimPlanner.Claim(members, partitions, replicas).Select(owners => new Partition(owners, 1))],
             PartitionSizing = settings.GrowsPartitions ? PartitionSizing.Automatic : PartitionSizing.Pinned,
             Replicas = allReplicas,
-            // A single-data-center ring keeps the format of older releases, which has no data center list.
+            // A single-data-center ring has no data center list.
             DataCenters = replicas.Length > 1 ? replicas : [],
             WriteQuorum = settings.WriteQuorum,
             ReadQuorum = settings.ReadQuorum,
             ContextKey = [.. RandomNumberGenerator.GetBytes(32)],
             ConflictRules = settings.ConflictRules,
         };
-        if (settings.StartsEnforced)
-            ring = ring.Needing(NodeFeature.AccessControl) with { Access = AccessPolicy.Empty with { Mode = AccessMode.Enforced } };
-        return RingSize.Marked(RuleChange.Marked(ring));
+        if (settings.StartsEnforced) ring = ring with { Access = AccessPolicy.Empty with { Mode = AccessMode.Enforced } };
+        return RuleChange.Marked(ring);
     }
 
     /// <summary>Why these nodes cannot hold the configured replicas; null if they can.</summary>

@@ -1,5 +1,3 @@
-using AkkaKv.Protocol;
-
 namespace AkkaKv.Node;
 
 /// <summary>Limits the size of a ring as a message. Akka silently drops messages above its limit.</summary>
@@ -12,22 +10,8 @@ internal static class RingSize
     public const int MaximumBytes = 15 * 1024 * 1024;
 
     /// <summary>
-    /// The limit for nodes without <see cref="NodeFeature.LargeRings"/>: 128,000 bytes, minus headroom for growing epochs.
-    /// </summary>
-    private const int SmallBytes = 100_000;
-
-    /// <summary>
     /// An upper bound for the bytes that partitions take in an encoded ring: 2 for each owner before and after a move, and 24 for the rest
     /// of a partition.
     /// </summary>
     public static long MostOf(int partitions, int replicas) => partitions * (24L + 4L * replicas);
-
-    /// <summary>Marks a ring with <see cref="NodeFeature.LargeRings"/> if older releases would not accept its size.</summary>
-    public static RingDocument Marked(RingDocument ring)
-    {
-        var most = MostOf(ring.Partitions.Length, ring.Replicas) + 200L * ring.Members.Length
-            + ring.ConflictRules.Concat(ring.DeferredRules?.Rules ?? []).Sum(rule => rule.Prefix.Length + 10L)
-            + AccessPolicyCodec.Encode(ring.Access).Length;
-        return most <= SmallBytes || RingCodec.Encode(ring).Length <= SmallBytes ? ring : ring.Needing(NodeFeature.LargeRings);
-    }
 }

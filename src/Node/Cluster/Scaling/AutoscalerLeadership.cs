@@ -2,19 +2,6 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>What is known about a peer's part in autoscaling.</summary>
-internal enum AutoscalerRole
-{
-    /// <summary>Its autoscaler is enabled, or it has not reported yet.</summary>
-    Candidate,
-
-    /// <summary>It does not run the autoscaler.</summary>
-    None,
-
-    /// <summary>It has an earlier release, and runs the autoscaler as a cluster singleton.</summary>
-    Singleton,
-}
-
 /// <summary>Selects the node that runs the autoscaler: the first reachable candidate in the ring's list. Pure.</summary>
 /// <remarks>
 /// A cluster singleton would move only once its node has been downed, which takes minutes. Two leaders do no harm, because the members vote
@@ -22,12 +9,11 @@ internal enum AutoscalerRole
 /// </remarks>
 internal static class AutoscalerLeadership
 {
-    public static bool IsLeader(Ring ring, ReplicaId self, Func<ReplicaId, bool> isReachable, Func<ReplicaId, AutoscalerRole> roleOf)
+    public static bool IsLeader(Ring ring, ReplicaId self, Func<ReplicaId, bool> isReachable, Func<ReplicaId, bool> isCandidate)
     {
         var reachable = ring.Members.Select(member => member.ReplicaId).Where(member => member == self || isReachable(member)).ToList();
         // A minority sees only part of the load, and could not add the nodes that it starts to the ring.
         if (2 * reachable.Count <= ring.Members.Count() || !reachable.Contains(self)) return false;
-        return !reachable.Exists(member => member != self && roleOf(member) == AutoscalerRole.Singleton)
-            && reachable.TakeWhile(member => member != self).All(member => roleOf(member) == AutoscalerRole.None);
+        return !reachable.TakeWhile(member => member != self).Any(isCandidate);
     }
 }

@@ -33,10 +33,6 @@ internal sealed record NodeLoad(string Name, double RequestsPerSecond, TimeSpan 
     /// <summary>The fraction of usable disk space that the stores occupy, from 0 to 1. Other data on the disk is excluded.</summary>
     public double? UsedSpace => DataBytes + FreeBytes <= 0 ? 0 : (double)DataBytes / (DataBytes + FreeBytes);
 
-    /// <summary>Reads the report of a member that does not support <see cref="NodeReport"/>.</summary>
-    public static NodeLoad Of(string name, LoadReport report) =>
-        new(name, report.RequestsPerSecond, TimeSpan.FromMicroseconds(report.P99Microseconds), report.DataBytes, report.FreeBytes);
-
     /// <summary>Returns null if the report is malformed, or if its sender has no ring yet.</summary>
     public static NodeLoad? Of(string name, NodeReport report)
     {

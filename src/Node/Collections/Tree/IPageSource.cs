@@ -6,9 +6,6 @@ namespace AkkaKv.Node;
 /// <param name="PageBytes">The size above which a page is split.</param>
 internal readonly record struct TreePolicy(int PageBytes)
 {
-    /// <summary>True if sets, sorted sets and hashes may get the format with buffers, which earlier releases cannot read.</summary>
-    public bool MayBuffer { get; init; }
-
     /// <summary>The ring's number of partitions, for <see cref="PageHome"/>; 0 to let pages spread over the ring.</summary>
     public int Partitions { get; init; }
 
@@ -20,9 +17,6 @@ internal readonly record struct TreePolicy(int PageBytes)
 internal interface IPageSource
 {
     TreePolicy Policy { get; }
-
-    /// <summary>False while a member runs a release that cannot read collections.</summary>
-    bool CanWrite { get; }
 
     Guid NewId();
 

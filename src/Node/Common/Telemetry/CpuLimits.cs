@@ -5,7 +5,7 @@ namespace AkkaKv.Node;
 /// <summary>Finds how many CPUs count as full utilization. <see cref="Environment.ProcessorCount"/> rounds a quota up.</summary>
 internal static class CpuLimits
 {
-    /// <summary>An environment variable instead of a setting, so that a manifest that sets it also runs earlier releases.</summary>
+    /// <summary>The environment variable in which a manifest passes the container's CPU request.</summary>
     public const string RequestVariable = "AKKAKV_CPU_REQUEST_MILLICORES";
 
     private const string Hierarchy = "/sys/fs/cgroup";

@@ -17,10 +17,7 @@ internal static class BackupEndpoints
 
     public static ApiParameter ClusterId => new("cluster", "The expected cluster ID. Other clusters respond with 409.");
 
-    private static ApiParameter Snapshot =>
-        new("snapshot", "The backup's snapshot, or 0 for none. The response is 409 if it is lost. If omitted, the node manages one.");
-
-    private static ApiParameter RequiredSnapshot => Required("snapshot", "The snapshot's ID.");
+    private static ApiParameter Snapshot => Required("snapshot", "The backup's snapshot, or 0 for none. The response is 409 if it is lost.");
 
     private static ApiParameter Backup => new(
         "backup", "A unique name of letters, digits and hyphens, chosen after the backup began. With it, each member is asked only once "
@@ -40,9 +37,9 @@ internal static class BackupEndpoints
             Step("begin", BeginAsync, () => ApiOperation.Returning<BackupSnapshotResponse>(
                 "beginSnapshot", "Begin the snapshot of a backup, unless another backup is running", ClusterId)),
             Step("renew", RenewAsync, () => ApiOperation.Returning<BackupSnapshotResponse>(
-                "renewSnapshot", "Renew the snapshot of a backup", RequiredSnapshot, ClusterId)),
+                "renewSnapshot", "Renew the snapshot of a backup", Snapshot, ClusterId)),
             Step("end", EndAsync, () => ApiOperation.Returning<BackupSnapshotResponse>(
-                "endSnapshot", "End the snapshot of a backup", RequiredSnapshot, ClusterId)),
+                "endSnapshot", "End the snapshot of a backup", Snapshot, ClusterId)),
             Step("hold", BackupHoldEndpoints.HoldAsync, BackupHoldEndpoints.DescribeHold),
             Step("release", BackupHoldEndpoints.ReleaseAsync, BackupHoldEndpoints.DescribeRelease),
             Step("export", (http, node) => ExportAsync(http, node, slots, hasStates: false), () => DescribeExport(
@@ -73,7 +70,7 @@ internal static class BackupEndpoints
     private static ApiOperation DescribePartial() => new(
         "exportPartial", "Export a token range for a backup from the nodes that can be read",
         [
-            Required("first", "The first token, in decimal."), Required("last", "The last token, in decimal."), RequiredSnapshot,
+            Required("first", "The first token, in decimal."), Required("last", "The last token, in decimal."), Snapshot,
             ClusterId, Backup, Unconfirmed, LocalBackups.DataCenter, LocalBackups.Mode, LocalBackups.Since,
         ],
         new(200, "The nodes that may hold missing writes, a header and the changed entries.", ApiContent.Binary),
@@ -87,7 +84,7 @@ internal static class BackupEndpoints
         "exportHashes", "Get the Merkle tree nodes of a token range, to find the parts that a backup need not export",
         [
             Required("first", "The first token, in decimal."), Required("last", "The last token, in decimal."),
-            Required("nodes", "The most tree nodes to return.", ApiType.Integer), RequiredSnapshot, ClusterId,
+            Required("nodes", "The most tree nodes to return.", ApiType.Integer), Snapshot, ClusterId,
             Backup, LocalBackups.DataCenter, LocalBackups.Mode, LocalBackups.Since,
         ],
         new(200, "A header and the hashes. The response may end before the last token.", ApiContent.Binary),
@@ -141,13 +138,7 @@ internal static class BackupEndpoints
         }
         else if (snapshot > 0 || http.Request.Query["cluster"].ToString().Length > 0)
         {
-            var id = await StepAsync(http, node, snapshots => snapshots.ConfirmAsync(snapshot)).ConfigureAwait(false);
-            if (snapshot is null) await StepAsync(http, node, snapshots => snapshots.TryEndAsync(id)).ConfigureAwait(false);
-        }
-        else if (snapshot is null && await BeginImplicitAsync(http, node).ConfigureAwait(false) is > 0 and var id)
-        {
-            // The client must not resume a backup from another snapshot. It compares the generation, which restores ignore.
-            ring = ring with { Generation = (int)(id >> 34) | (1 << 30) };
+            await StepAsync(http, node, snapshots => snapshots.ConfirmAsync(snapshot)).ConfigureAwait(false);
         }
 
         await node.Backups.LastBackup.RefreshAsync().WaitAsync(MarksTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -162,34 +153,21 @@ internal static class BackupEndpoints
         }).ConfigureAwait(false);
     }
 
-    /// <summary>Begins a snapshot for the CLI of 0.2.0, which waits for another backup only if the status is 503.</summary>
-    private static async Task<ulong> BeginImplicitAsync(HttpContext http, NodeParts node)
-    {
-        try
-        {
-            return await StepAsync(http, node, snapshots => snapshots.BeginAsync(isImplicit: true)).ConfigureAwait(false);
-        }
-        catch (SnapshotException e) when (e.Error == BackupErrors.SnapshotBusy)
-        {
-            throw new ExportException($"{e.Message} To wait for it, raise --timeout or upgrade the CLI.");
-        }
-    }
-
     private static Task BeginAsync(HttpContext http, NodeParts node) =>
-        RespondAsync(http, StepAsync(http, node, snapshots => snapshots.BeginAsync(isImplicit: false)));
+        RespondAsync(http, StepAsync(http, node, snapshots => snapshots.BeginAsync()));
 
     private static Task RenewAsync(HttpContext http, NodeParts node) =>
-        RespondAsync(http, CheckAsync(http, node, RequiredSnapshotOf(http)));
+        RespondAsync(http, CheckAsync(http, node, SnapshotOf(http)));
 
     private static Task EndAsync(HttpContext http, NodeParts node)
     {
-        var id = RequiredSnapshotOf(http);
+        var id = SnapshotOf(http);
         return RespondAsync(http, StepAsync(http, node, async snapshots => await snapshots.TryEndAsync(id).ConfigureAwait(false)
             ? id
             : throw new ExportException("The snapshot's replicas are unavailable. Try again, or let it expire.")));
     }
 
-    private static Task<ulong> CheckAsync(HttpContext http, NodeParts node, ulong? snapshot) =>
+    private static Task<ulong> CheckAsync(HttpContext http, NodeParts node, ulong snapshot) =>
         StepAsync(http, node, snapshots => snapshots.RenewAsync(snapshot));
 
     private static Task<T> StepAsync<T>(HttpContext http, NodeParts node, Func<BackupSnapshots, Task<T>> step) =>
@@ -205,8 +183,6 @@ internal static class BackupEndpoints
 
     private static Task HashesAsync(HttpContext http, NodeParts node, SemaphoreSlim slots)
     {
-        // Without a snapshot, the range would count as exported under the node's implicit one.
-        _ = RequiredSnapshotOf(http);
         return int.TryParse(http.Request.Query["nodes"].ToString(), NumberStyles.None, CultureInfo.InvariantCulture, out var nodes)
             && nodes is > 0 and <= TreeNodes.Limit
             ? ExportAsync(http, node, slots, hasStates: false, nodes)
@@ -215,7 +191,6 @@ internal static class BackupEndpoints
 
     private static Task PartialAsync(HttpContext http, NodeParts node, SemaphoreSlim slots)
     {
-        _ = RequiredSnapshotOf(http);
         var tolerance = http.Request.Query["unconfirmed"].ToString() switch
         {
             "true" => ExportTolerance.Unconfirmed,
@@ -230,16 +205,15 @@ internal static class BackupEndpoints
         ExportTolerance tolerance = ExportTolerance.None)
     {
         var backup = BackupNameOf(http);
+        var snapshot = SnapshotOf(http);
         var range = new TokenRange(TokenOf(http, "first"), TokenOf(http, "last"));
         if (range.First > range.Last) throw new BadHttpInput("'first' must not be greater than 'last'.");
         var local = LocalBackups.ExportOf(http, node);
-        if (local is not null && SnapshotOf(http) is null) throw new BadHttpInput("A local backup needs 'snapshot', which may be 0.");
         if (!await slots.WaitAsync(TimeSpan.Zero).ConfigureAwait(false))
             throw new BadHttpInput(node.Context.Meters.Refuse(Overloaded.Of(OverloadReason.Backups, 1_000)));
         try
         {
             var known = await ReadKnownAsync(http, range, hasStates).ConfigureAwait(false);
-            var snapshot = SnapshotOf(http) ?? await CheckAsync(http, node, snapshot: null).ConfigureAwait(false);
             var request = new ExportRequest(range, snapshot, known)
             {
                 WantsStates = hasStates,
@@ -252,8 +226,6 @@ internal static class BackupEndpoints
             {
                 if (local is { ReadsLocalOwnersOnly: true }) LocalBackups.CheckIsolation(http, node, local);
                 if (request.NeedsMajorities) await CheckAsync(http, node, snapshot).ConfigureAwait(false);
-                if (snapshot != 0 && SnapshotOf(http) is null && ExportedRange.Read(body.Span).Last is var last)
-                    await StepAsync(http, node, all => all.RecordExportAsync(snapshot, range.First.Value, last)).ConfigureAwait(false);
                 CacheHeaders.Add(http);
                 http.Response.ContentType = "application/octet-stream";
                 await ResponseBody.SendAsync(http, body).ConfigureAwait(false);
@@ -339,12 +311,10 @@ internal static class BackupEndpoints
         _ => throw new BadHttpInput("'backup' must be 1 to 64 letters, digits and hyphens."),
     };
 
-    private static ulong? SnapshotOf(HttpContext http) => http.Request.Query.ContainsKey("snapshot") ? RequiredSnapshotOf(http) : null;
-
-    private static ulong RequiredSnapshotOf(HttpContext http) =>
+    private static ulong SnapshotOf(HttpContext http) =>
         ulong.TryParse(http.Request.Query["snapshot"].ToString(), NumberStyles.None, CultureInfo.InvariantCulture, out var id)
             ? id
-            : throw new BadHttpInput("'snapshot' must be an ID that /cluster/backup:begin has returned.");
+            : throw new BadHttpInput("'snapshot' must be an ID that /cluster/backup:begin has returned, or 0.");
 
     private static Token TokenOf(HttpContext http, string name) =>
         ulong.TryParse(http.Request.Query[name].ToString(), NumberStyles.None, CultureInfo.InvariantCulture, out var token)

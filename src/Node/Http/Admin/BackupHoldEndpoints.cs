@@ -22,9 +22,6 @@ internal static class BackupHoldEndpoints
 
     public static Task HoldAsync(HttpContext http, NodeParts node)
     {
-        // Nodes of earlier releases would take the key for an application's.
-        if (!GatedFeature.DeletionHolds.IsEnabledIn(node.Context.Ring!.Document))
-            throw new BadHttpInput(GatedFeature.DeletionHolds.Refusal);
         var id = IdOf(http);
         var isRenewal = http.Request.Query["renew"].ToString() switch
         {

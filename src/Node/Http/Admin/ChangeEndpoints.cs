@@ -74,7 +74,8 @@ internal static class ChangeEndpoints
             [
                 new("lost", "Comma-separated names of the lost members. Writes stored only on them are lost."),
                 new("restored", "The whole cluster was restored from a backup. Cannot be combined with lost.", ApiType.Boolean),
-            ]),
+            ],
+            acceptsHeldRing: true),
         new("GET /cluster/rules", RouteRule.Viewer, (http, node) => RulesAsync(http, node, node.RequireActiveRing()),
             () => ApiOperation.Returning<RulesResponse>("rules", "List the consistency rules")),
         new("GET /cluster/moves", RouteRule.Viewer, (http, node) => MovesAsync(http, node, _ => { }),
@@ -102,8 +103,10 @@ internal static class ChangeEndpoints
 
     /// <summary>A route that changes the ring and describes the result.</summary>
     private static HttpRoute Change(
-        string route, Func<HttpContext, NodeParts, Ring, Task<RingDocument>> change, string id, string summary, ApiParameters query) => new(
-        route, RouteRule.Admin, (http, node) => CommittedAsync(http, node, change),
+        string route, Func<HttpContext, NodeParts, Ring, Task<RingDocument>> change, string id, string summary, ApiParameters query,
+        bool acceptsHeldRing = false) => new(
+        route, RouteRule.Admin,
+        (http, node) => CommittedAsync(http, node, acceptsHeldRing ? node.RequireVotingRing() : node.RequireActiveRing(), change),
         () => new(id, summary, query(), ApiResult.Ok<CommitResponse>("The change is committed."), ApiResult.ChangeRejected));
 
     /// <summary>Updates the staged edits and responds with the resulting plan.</summary>
@@ -177,18 +180,9 @@ internal static class ChangeEndpoints
                 "Specify either the lost members (lost=n1,n2) or that the cluster was restored from a backup (restored=true).");
         }
 
-        var features = node.Peers.Features;
         var next = isRestored
-            ? RingRecovery.AfterRestore(ring.Document, features.AllKnow(NodeFeature.StrongRecovery))
+            ? RingRecovery.AfterRestore(ring.Document)
             : RingRecovery.AfterLoss(ring.Document, [.. lost.Where(name => !HasRunningSuccessor(node, ring, name))]);
-        if (features.ObstacleTo(ring.Document, next) is { } obstacle)
-        {
-            // A survivor that runs an older release would vote on strong keys before their state has been recovered.
-            if (ring.Conflicts.HasStrong) throw new RingChangeException(obstacle);
-            // The first release cannot use a ring whose replication factor exceeds the number of nodes.
-            next = RingChange.Recovered(ring.Document, lost, isLowered: true);
-        }
-
         next = RingRecovery.WithRevisionFloor(next, node.Context.Time.GetUtcNow(), node.Context.Settings.MinimumFencingToken);
         node.RingChanges.Force(next);
         return next;
@@ -256,9 +250,8 @@ internal static class ChangeEndpoints
         [.. RuleChange.PendingPrefixes(ring).Select(prefix => Encoding.UTF8.GetString(prefix.AsSpan())).Distinct()];
 
     private static async Task CommittedAsync(
-        HttpContext http, NodeParts node, Func<HttpContext, NodeParts, Ring, Task<RingDocument>> change)
+        HttpContext http, NodeParts node, Ring before, Func<HttpContext, NodeParts, Ring, Task<RingDocument>> change)
     {
-        var before = node.RequireActiveRing();
         var staged = node.RingChanges.Staged.All;
         var ring = await change(http, node, before).ConfigureAwait(false);
         var committed = staged.Except(node.RingChanges.Staged.All).OfType<RuleEdit>()

@@ -59,7 +59,7 @@ internal static class ClientEndpoints
             { WasOpen: false } => HttpDoor.JsonAsync(http, StatusCodes.Status404NotFound, ApiJson.Error(
                 "NotFound", $"{name} has no HTTP, lane or Redis connection {number}. 'akkakv top' shows the current ones.")),
             null => HttpDoor.JsonAsync(http, StatusCodes.Status503ServiceUnavailable, ApiJson.Error(
-                "Timeout", $"{name} did not respond or runs an earlier release, so the connection may be open. Run 'akkakv status'.")),
+                "Timeout", $"{name} did not respond, so the connection may be open. Run 'akkakv status'.")),
         };
         await response.ConfigureAwait(false);
     }

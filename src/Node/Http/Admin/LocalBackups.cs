@@ -19,7 +19,7 @@ internal static class LocalBackups
         if (ring.DataCenters.Length < 2) return null;
         var plan = LocalExport.Plan(
             ring, ring.DataCenterOf(node.Context.Self), peers.IsReachable, peers.Liveness.Down,
-            member => peers.Features.Knows(member, NodeFeature.SecondCopies));
+            member => peers.Features.Has(member, NodeFeature.SecondCopies));
         // Only the other data centers could verify the disk.
         if (plan.Mode == LocalBackupModes.Isolated && ring.Conflicts.HasStrong && !node.Disk.Identity.IsVerified)
             plan = plan with { Mode = LocalBackupModes.Unconfirmed };

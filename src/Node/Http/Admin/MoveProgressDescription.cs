@@ -54,9 +54,7 @@ internal static class MoveProgressDescription
         };
     }
 
-    /// <summary>
-    /// While a member is down, fallbacks keep copies for it that have nothing to do with the moves. Older releases report no clean epoch.
-    /// </summary>
+    /// <summary>While a member is down, fallbacks keep copies for it that have nothing to do with the moves.</summary>
     private static bool AwaitsHandoff(RingDocument ring, IReadOnlyDictionary<ReplicaId, MovingInfo> reports)
     {
         var members = ring.Members.Where(member => member.IsPresent).Select(member => reports.GetValueOrDefault(member.ReplicaId)).ToList();

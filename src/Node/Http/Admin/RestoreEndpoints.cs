@@ -327,9 +327,9 @@ internal static class RestoreEndpoints
         var response = new RestoreResponse
         {
             RevisionFloor = ring.Document.RevisionFloor,
-            ComparesKeys = node.Backups.Restores!.ComparesKeys,
-            RestoresCollections = node.Transactions.Engine.IsSupported,
-            SupportsWorkers = node.Backups.Restores.SupportsWorkers,
+            ComparesKeys = true,
+            RestoresCollections = true,
+            SupportsWorkers = true,
         };
         return state is null ? response : response with
         {

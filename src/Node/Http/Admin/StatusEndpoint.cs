@@ -91,7 +91,6 @@ internal static class StatusEndpoint
             FailuresSurvivable = view.FailuresSurvivable,
             PartitionsWithoutWriteQuorum = view.PartitionsWithoutWriteQuorum,
             PartitionsWithoutMajority = view.Ring.Conflicts.HasStrong ? view.PartitionsWithoutMajority : null,
-            Findings = [.. findings.Select(finding => $"{finding.What} {finding.NextStep}".TrimEnd())],
             AllFindings = [.. findings.Select(Describe)],
             Warnings = [.. SecurityFindings.OpenListeners(view).Select(Describe)],
             Members = MemberDescriptions.InRing(node, ring, reports),

@@ -153,8 +153,6 @@ internal static class UserEndpoints
         var node = http.RequestServices.GetRequiredService<NodeParts>();
         var name = NameIn(target);
         var issuedBefore = IssuedBeforeIn(target, node.Context.Time.GetUtcNow());
-        if (!GatedFeature.CertificateRevocation.IsEnabledIn(node.RequireRing().Document))
-            throw new RingChangeException(GatedFeature.CertificateRevocation.Refusal);
         // An administrator without a password would be locked out.
         var own = HttpLogin.CallerOf(http).UsesCertificate ? http.Features.Get<ClientCertificate>() : null;
         if (own is not null && own.User == name && own.IssuedAt < issuedBefore)

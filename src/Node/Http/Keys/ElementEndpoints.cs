@@ -12,7 +12,7 @@ internal static class ElementEndpoints
 
     private const string CursorHeader = "X-AkkaKv-Cursor";
 
-    /// <summary>Asks for the sequence numbers of hash fields. It is a header because earlier releases reject unknown parameters.</summary>
+    /// <summary>Asks for the sequence numbers of hash fields.</summary>
     private const string FieldOrderHeader = "X-AkkaKv-Field-Order";
 
     /// <summary>A million checksums, which cover 2 to 4 GiB of small elements.</summary>

@@ -65,7 +65,6 @@ internal sealed class IdempotentWrite(NodeParts node, string idempotencyKey, boo
     private async Task<ClientReply> SendAsync(IProtocolMessage request, TimeSpan timeout)
     {
         if (node.Context.Ring is not { } ring) return HttpDoor.WaitingForRing(node);
-        if (!GatedFeature.IdempotencyKeys.IsEnabledIn(ring.Document)) return new BadRequest(GatedFeature.IdempotencyKeys.Refusal);
         if (FirstWriteOf(request) is not { } first) return await send(request, timeout).ConfigureAwait(false);
 
         var started = node.Context.Time.GetTimestamp();

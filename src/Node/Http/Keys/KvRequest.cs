@@ -15,7 +15,7 @@ internal sealed class KvRequest
     public const string ContextHeader = "X-AkkaKv-Context";
 
     /// <summary>
-    /// The exact end of a put's TTL. It is a header because earlier releases reject unknown parameters, but can still use the TTL.
+    /// The exact end of a put's TTL, which lets an import preserve it.
     /// </summary>
     public const string ExpiryHeader = "X-AkkaKv-Expiry";
 
@@ -398,7 +398,7 @@ internal sealed class KvRequest
     private long? Expiry()
     {
         if (HeaderOf(ExpiryHeader) is not { } text) return null;
-        if (_target.TextOf("ttl") is null) throw new BadHttpInput($"{ExpiryHeader} requires ttl, which nodes of earlier releases use.");
+        if (_target.TextOf("ttl") is null) throw new BadHttpInput($"{ExpiryHeader} requires the parameter ttl.");
         // A time in seconds would mean 1970, and delete the value at once.
         return text.Length is 13 && long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var time) && text[0] != '0'
             ? time

@@ -85,8 +85,6 @@ internal sealed class ListingPage(Func<Scan, Task<ClientReply>> ask, Ring? ring,
     {
         foreach (var row in page.Rows)
         {
-            // A coordinator that runs an older release does not filter by prefix.
-            if (!row.Key.Span.StartsWith(scan.Prefix.Span)) continue;
             if (IsFull(scan))
             {
                 // Keep the form of the coordinator's cursor, which determines whether the next page tries the indexes.

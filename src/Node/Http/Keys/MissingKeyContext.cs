@@ -5,7 +5,7 @@ namespace AkkaKv.Node;
 /// <summary>Replaces the empty context of a read that found nothing, because a write without a context supersedes all values.</summary>
 internal static class MissingKeyContext
 {
-    /// <summary>The context of a 404 response. A coordinator of an earlier release returns none for a key without a record.</summary>
+    /// <summary>The context of a 404 response, which is never empty.</summary>
     public static ReadOnlyMemory<byte> ForRead(HttpContext http, ReadOnlyMemory<byte> key, NotFound response) =>
         response.Context.IsEmpty ? Of(http, key) : response.Context;
 

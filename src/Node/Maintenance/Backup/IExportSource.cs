@@ -16,7 +16,7 @@ internal interface IExportSource : IRowSource
     bool IsReachable(ReplicaId replica);
 
     /// <summary>True if a member last reported a feature.</summary>
-    bool Supports(ReplicaId replica, NodeFeature feature);
+    bool Has(ReplicaId replica, NodeFeature feature);
 
     /// <summary>Sends a request, which a replica rejects if the partition has changed since the given ring.</summary>
     Task<ReplicaReply> AskAsync(ReplicaId replica, ReplicaRequest request, long ringEpoch, CancellationToken cancellation);

@@ -205,12 +205,10 @@ internal sealed class RangeRead
         // A node above the leaves also covers unchanged leaves, whose last changes are old.
         foreach (var depth in SearchDepths.Where(depth => depth is not null || search.ComparesLeaves).TakeWhile(_ => search.NeedsRows))
         {
-            var (rows, wanted) = (new List<ReplicaRow>(), new RangeCursor(search.Unsettled));
+            var rows = new List<ReplicaRow>();
             var request = RequestFor(search.Unsettled) with { NewestRuns = depth, WantsLastChanges = depth is null };
             await foreach (var frame in _source.ReadAsync(owner, request, cancellation).ConfigureAwait(false))
             {
-                // A node of an earlier release sends all rows.
-                if (!frame.Rows.All(row => wanted.Contains(RowKey.TokenOf(row.RowKey.Span)))) return;
                 rows.AddRange(_buffers.Copy(frame));
                 if ((budget -= StreamCodec.BytesOf(frame)) < 0) break;
             }
@@ -387,7 +385,7 @@ internal sealed class RangeRead
     }
 
     private string? WhyLacksWrites() => ExportQuorum.WhyLacksWrites(
-        Ring, Partition, _unreadable, member => _source.Supports(member, NodeFeature.SecondCopies), _request.Local);
+        Ring, Partition, _unreadable, member => _source.Has(member, NodeFeature.SecondCopies), _request.Local);
 
     private bool IsInScope(RingMember member) => _request.Local is not { } local || Ring.DataCenterOf(member) == local.DataCenter;
 

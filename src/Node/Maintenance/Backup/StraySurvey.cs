@@ -27,7 +27,7 @@ internal sealed class StraySurvey(IExportSource source)
         List<Task> requests;
         lock (_gate)
         {
-            requests = [.. members.Where(member => ReportOn(member, ring, partition) is null && CanAsk(member))
+            requests = [.. members.Where(member => ReportOn(member, ring, partition) is null && source.IsReachable(member))
                 .Select(member => RequestTo(member, ring))];
         }
 
@@ -37,8 +37,6 @@ internal sealed class StraySurvey(IExportSource source)
 
     private Report? ReportOn(ReplicaId member, Ring ring, int partition) =>
         _reports.GetValueOrDefault(member) is { } report && report.Covers(ring, partition) ? report : null;
-
-    private bool CanAsk(ReplicaId member) => source.IsReachable(member) && source.Supports(member, NodeFeature.PartitionSurveys);
 
     /// <summary>Concurrent ranges share one request.</summary>
     private Task RequestTo(ReplicaId member, Ring ring)

@@ -38,12 +38,8 @@ internal sealed class DelegatingExchange(
         Ring ring, int partition, ReplicaId target, ExchangeMode mode, CancellationToken cancellation)
     {
         var delegates = Departure.DelegatesOf(ring, partition, peers.Self, owner => owner != target && peers.IsReachable(owner));
-        var holders = delegates.RemoveAll(owner => !peers.Supports(owner, NodeFeature.DelegatedHints));
-        if (holders.IsEmpty)
-        {
-            var cause = delegates.IsEmpty ? "too few other owners are reachable" : "the other owners run an earlier release";
-            return Failed(RefusalReason.Unreachable, $"{ring.NameOf(target)} is down, and {cause}");
-        }
+        if (delegates.IsEmpty)
+            return Failed(RefusalReason.Unreachable, $"{ring.NameOf(target)} is down, and too few other owners are reachable");
 
         foreach (var owner in delegates)
         {
@@ -56,7 +52,7 @@ internal sealed class DelegatingExchange(
         var tokens = ring.RangeOf(partition);
         var oldestAt = hints.PendingSince(target) ?? time.GetUtcNow().ToUnixTimeMilliseconds();
         var hint = new DelegatedHint(target, tokens.First.Value, tokens.Last.Value, oldestAt);
-        return await send(holders[partition % holders.Length], hint, cancellation).ConfigureAwait(false) switch
+        return await send(delegates[partition % delegates.Length], hint, cancellation).ConfigureAwait(false) switch
         {
             ReplicaStored => new ExchangeReport { Outcome = ExchangeOutcome.Mended },
             ReplicaRefusal refusal => Failed(refusal.Reason, refusal.Detail),

@@ -19,7 +19,7 @@ internal static class LocalCopy
     public static int? ImporterFor(RingDocument ring, int number, int arrival)
     {
         var partition = ring.Partitions[number];
-        if (ring.DataCenters.IsEmpty || !GatedFeature.LocalCopies.IsEnabledIn(ring) || LocalRebuild.AppliesTo(ring, partition)) return null;
+        if (ring.DataCenters.IsEmpty || LocalRebuild.AppliesTo(ring, partition)) return null;
         if (!IsArriving(partition, arrival)) return null;
 
         var dataCenter = ring.Members[arrival].DataCenter;

@@ -43,7 +43,7 @@ internal sealed class MemberReplacement(NodeContext node, PeerTable peers, Membe
     private static WitnessReport Read(JsonElement json, Ring ring)
     {
         var report = json.Deserialize(ApiJson.TypeInfo<MemberStatistics>())!;
-        var downtimes = report.Down?
+        var downtimes = (report.Down ?? [])
             .Join(ring.Members, down => down.ReplicaId, member => member.ReplicaId.ToString(), (down, member) => (member.ReplicaId, down))
             .ToDictionary(pair => pair.ReplicaId, pair => TimeSpan.FromSeconds(pair.down.Seconds));
         var dataBytes = report.Space is { } space ? space.TableBytes + space.MemtableBytes : 0;
@@ -66,7 +66,7 @@ internal sealed class MemberReplacement(NodeContext node, PeerTable peers, Membe
             .Where(card => ring.Document.Features.All(feature => peers.Features.Knows(new ReplicaId(card.Replica), feature)));
         var spares = await Task.WhenAll(cards.Take(SpareLimit).Select(AskSpareAsync)).ConfigureAwait(false);
         var witnesses = await AskWitnessesAsync(ring).ConfigureAwait(false);
-        return new ReplacementEvidence(ring, witnesses, spares) { HasThirdCopies = peers.Features.AllKnow(NodeFeature.ThirdCopies) };
+        return new ReplacementEvidence(ring, witnesses, spares) { HasThirdCopies = peers.Features.AllHave(NodeFeature.ThirdCopies) };
     }
 
     private async Task<Dictionary<ReplicaId, WitnessReport>> AskWitnessesAsync(Ring ring)

@@ -27,8 +27,6 @@ internal sealed class ClusterCompaction(NodeContext node, PeerTable peers, Query
     {
         var unreachable = new MemberCompactionInfo { Name = member.Name, State = MemberCompactionInfo.Unreachable };
         if (member.ReplicaId != node.Self && !peers.IsReachable(member.ReplicaId)) return unreachable;
-        if (!peers.Features.Knows(member.ReplicaId, NodeFeature.Reclaim))
-            return unreachable with { State = MemberCompactionInfo.Unsupported };
         if (await ask(member, new CompactionQuery(run)).ConfigureAwait(false) is not { } report) return unreachable;
         try
         {

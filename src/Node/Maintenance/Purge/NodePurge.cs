@@ -17,12 +17,6 @@ internal sealed class NodePurge(
     Func<ulong> newId)
 #pragma warning restore CA1001
 {
-    /// <summary>Up to this many members, each can lead purges back to back.</summary>
-    private const int UnpacedMembers = 8;
-
-    /// <summary>Without stray marks, every member syncs files for every purge. This allows about ten purges per second.</summary>
-    private static readonly TimeSpan PausePerMember = TimeSpan.FromMilliseconds(100);
-
     private readonly PurgeCandidates _candidates = new(newId);
     private readonly SemaphoreSlim _gate = new(1);
 
@@ -86,17 +80,13 @@ internal sealed class NodePurge(
     private async Task<(PurgeRun Run, PurgeReport? Removal)> RunOnceAsync(int partition, PurgeScope scope, CancellationToken cancellation)
     {
         PurgeReport? removal = null;
-        var hasRaised = false;
         var run = await PurgeRun.ToEndAsync(StepAsync, newId, time).ConfigureAwait(false);
         _candidates.End(run.Id);
-        if (hasRaised && peers.Ring is { MarkTerm: 0 } ring && ring.Members.Count() is > UnpacedMembers and var members)
-            await Task.Delay(PausePerMember * (members - UnpacedMembers), time, cancellation).ConfigureAwait(false);
         return (run, removal);
 
         async Task<PurgeReport> StepAsync(PurgeRun current)
         {
             var report = await TakeStepAsync(peers.Ring, partition, current, scope, cancellation).ConfigureAwait(false);
-            hasRaised |= current.Phase == PurgePhase.Raise;
             if (current.Phase == PurgePhase.Remove && report.Outcome == PurgeOutcome.Done) removal = report;
             return report;
         }
@@ -123,7 +113,7 @@ internal sealed class NodePurge(
     private async Task<PurgeReport> SurveyAsync(Ring ring, int partition, PurgeScope scope, CancellationToken cancellation)
     {
         // Purges would not follow the marks that a survey leaves on another member.
-        if (ring.MarkTerm > 0 && !IsOwner(ring, partition)) return new PurgeReport(PurgeOutcome.Nothing);
+        if (!IsOwner(ring, partition)) return new PurgeReport(PurgeOutcome.Nothing);
         var range = ring.RangeOf(partition);
         // An interrupted purge must be closed even if nothing is left here: until then, repair does not copy the remaining tombstones.
         // If it pruned on only some replicas, they differ until the next purge.

@@ -16,7 +16,6 @@ internal static class PartitionBlockers
     public static string? OfOwners(Ring ring, int partition, IPeerView peers)
     {
         if (!peers.IsReachable(peers.Self)) return $"{ring.NameOf(peers.Self)} is not accepting writes";
-        if (ring.MarkTerm == 0) return OfAllMembers(ring, peers);
 
         // A new purge number would invalidate the rows in transit, and the previous owners still hold copies.
         return Unreachable(ring, ring.WriteOwnerIdsOf(partition), peers)
@@ -30,29 +29,16 @@ internal static class PartitionBlockers
         return Unreachable(ring, holders.Where(holder => ring.MemberOf(holder) is not null), peers);
     }
 
-    /// <summary>Until the upgrade is finalized, nodes keep no stray marks, so any member may hold copies of any partition.</summary>
-    private static string? OfAllMembers(Ring ring, IPeerView peers)
+    private static string? Unreachable(Ring ring, IEnumerable<ReplicaId> members, IPeerView peers)
     {
-        var members = ring.Members.Select(member => member.ReplicaId).ToList();
-        if (Unreachable(ring, members, peers) is { } unreachable) return unreachable;
-        // Older releases remove records one by one, and their operators may not expect purges.
-        if (Describe(ring, members.Where(member => !peers.Supports(member, NodeFeature.Reclaim)), "runs", "run") is { } older)
-            return $"{older} an older release";
-        return ring.IsMoving ? "partitions are moving" : null;
-    }
-
-    private static string? Unreachable(Ring ring, IEnumerable<ReplicaId> members, IPeerView peers) =>
-        Describe(ring, members.Where(member => !peers.IsReachable(member)), "is unreachable", "are unreachable");
-
-    private static string? Describe(Ring ring, IEnumerable<ReplicaId> members, string singular, string plural)
-    {
-        var names = members.Select(member => ring.MemberOf(member)?.Name ?? ring.NameOf(member)).Order(StringComparer.Ordinal).ToList();
+        var names = members.Where(member => !peers.IsReachable(member))
+            .Select(member => ring.MemberOf(member)?.Name ?? ring.NameOf(member)).Order(StringComparer.Ordinal).ToList();
         return names.Count switch
         {
             0 => null,
-            1 => $"{names[0]} {singular}",
-            <= NamesLimit => $"{Phrases.List(names)} {plural}",
-            _ => $"{names[0]} and {names.Count - 1} other members {plural}",
+            1 => $"{names[0]} is unreachable",
+            <= NamesLimit => $"{Phrases.List(names)} are unreachable",
+            _ => $"{names[0]} and {names.Count - 1} other members are unreachable",
         };
     }
 }

@@ -18,13 +18,8 @@ internal sealed class PurgeBlockers(NodeContext node, PurgeTable table, PeerTabl
         ? $"a majority has not confirmed the clock on {node.Settings.Name}, so expired keys are kept"
         : null;
 
-    private string? OfOwnPartitions(Ring ring)
-    {
-        // Without stray marks, all partitions have the same blockers.
-        if (ring.MarkTerm == 0) return Of(ring, partition: 0);
-        return Enumerable.Range(0, ring.Document.Partitions.Length)
-            .Where(partition => ring.WriteOwnerIdsOf(partition).Contains(node.Self))
-            .Select(partition => Of(ring, partition))
-            .FirstOrDefault(blocker => blocker is not null);
-    }
+    private string? OfOwnPartitions(Ring ring) => Enumerable.Range(0, ring.Document.Partitions.Length)
+        .Where(partition => ring.WriteOwnerIdsOf(partition).Contains(node.Self))
+        .Select(partition => Of(ring, partition))
+        .FirstOrDefault(blocker => blocker is not null);
 }

@@ -23,7 +23,7 @@ internal sealed class PurgeParticipants(PurgeTopology topology, IReadOnlyCollect
     public uint SurveyedTerm { get; private set; }
 
     /// <summary>Why nothing may be removed, as a clause; null if the owners are clear.</summary>
-    public string? Obstacle => Required.Select(ObstacleTo).FirstOrDefault(obstacle => obstacle is not null)
+    public string? Obstacle => topology.Owners.Select(ObstacleTo).FirstOrDefault(obstacle => obstacle is not null)
         ?? (topology.IsLocal && SurveyedTerm == 0 ? $"{coverage.Missing} not reported stray copies since the upgrade" : null);
 
     /// <summary>The members other than the owners that have raised the number.</summary>
@@ -33,8 +33,6 @@ internal sealed class PurgeParticipants(PurgeTopology topology, IReadOnlyCollect
     /// <summary>The marked members that are clear.</summary>
     public ImmutableArray<ReplicaId> Cleared => [.. Marked.Where(holder => ObstacleTo(holder) is null)];
 
-    private ImmutableArray<ReplicaId> Required => topology.Term == 0 ? topology.Owners.AddRange(topology.Others) : topology.Owners;
-
     private IEnumerable<ReplicaId> Marked => _replies.Values.OfType<PurgeRaised>().SelectMany(raised => raised.Holders).Distinct();
 
     private bool IsSurveyed => !topology.IsLocal || SurveyedTerm >= topology.Term;
@@ -42,7 +40,7 @@ internal sealed class PurgeParticipants(PurgeTopology topology, IReadOnlyCollect
     /// <summary>The members to ask next; empty once the step is complete.</summary>
     public ImmutableArray<ReplicaId> Next()
     {
-        if (_replies.Count == 0) return Required;
+        if (_replies.Count == 0) return topology.Owners;
         if (topology.Owners.Any(owner => _replies[owner] is not PurgeRaised)) return [];
         return [.. Marked.Union(writers).Where(member => !_replies.ContainsKey(member) && topology.Others.Contains(member))];
     }

@@ -262,11 +262,11 @@ internal sealed class PurgeRound(
     {
         var participants = candidates.Of(run.Id)?.Participants;
         var close = new PurgeClose(Range, Ticket) { Cleared = participants?.Cleared ?? [], SurveyedTerm = participants?.SurveyedTerm ?? 0 };
-        var others = topology.Term == 0 ? topology.Others : participants?.RaisedOthers ?? [];
+        var others = participants?.RaisedOthers ?? [];
         var replies = await BroadcastAsync(Owners.AddRange(others), close, cancellation).ConfigureAwait(false);
 
         // Another member that misses the end of a local purge merely keeps its marks.
-        if (topology.Term > 0) replies.RemoveAll(reply => others.Contains(reply.Member));
+        replies.RemoveAll(reply => others.Contains(reply.Member));
         var report = FailureOf<ReplicaStored>(replies) ?? new PurgeReport(PurgeOutcome.Done);
         if (report.Outcome != PurgeOutcome.Failed) candidates.End(run.Id);
         return report;

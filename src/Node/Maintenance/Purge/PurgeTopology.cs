@@ -10,7 +10,7 @@ internal sealed record PurgeTopology
 
     public required long RingEpoch { get; init; }
 
-    /// <summary>The ring's mark term. If it is 0, nodes keep no stray marks, and every member takes part in a purge.</summary>
+    /// <summary>The ring's mark term.</summary>
     public required uint Term { get; init; }
 
     /// <summary>The old and new owners.</summary>
@@ -29,7 +29,7 @@ internal sealed record PurgeTopology
     public TokenRange Tokens => TokenRange.Of(Range);
 
     /// <summary>True if a purge may leave out some members.</summary>
-    public bool IsLocal => Term > 0 && !Others.IsEmpty;
+    public bool IsLocal => !Others.IsEmpty;
 
     public static PurgeTopology Of(Ring ring, int partition, LeafShape shape) => new()
     {

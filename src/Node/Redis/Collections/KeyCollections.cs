@@ -3,9 +3,6 @@ namespace AkkaKv.Node;
 /// <summary>Opens and saves the collection in a key.</summary>
 internal static class KeyCollections
 {
-    private static readonly RespValue _unavailable = RespValue.Unsupported(
-        "ERR Lists, sets, sorted sets and streams need transactions. Upgrade all nodes, with akkakv.transactions on.");
-
     /// <summary>A missing key is an empty collection.</summary>
     public static StoredCollection Open(this KeyState key, CollectionType type) => !key.Exists ? key.Create(type)
         : key.HeadType == type ? key.Open(type, CollectionHead.Decode(key.Value))
@@ -24,7 +21,6 @@ internal static class KeyCollections
     /// <summary>Stores a collection, or deletes the key if it is empty. Returns its size as a reply.</summary>
     public static RespValue Replace(this KeyState key, StoredCollection collection, long? expiresAt = null)
     {
-        if (!key.Pages.CanWrite) throw new CommandException(_unavailable);
         if (collection.Save(key.StoredKey, key.Pages.Write) is { } head) key.Set(head.Bytes, head.ContentType, expiresAt);
         else key.Delete();
         return RespValue.Integer(collection.Count);

@@ -3,13 +3,11 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>The pages and anchors that commands have written for one <see cref="KeyState"/>, on top of the stored ones.</summary>
-/// <param name="source">The stored pages; null on a node without transactions.</param>
+/// <param name="source">The stored pages; null for a key that is not stored.</param>
 internal sealed class KeyPages(IPageSource? source) : IPageSource
 {
     /// <summary>Null deletes a key.</summary>
     public Dictionary<ReadOnlyMemory<byte>, StoredValue?> Writes { get; } = new(KeyComparer.Instance);
-
-    public bool CanWrite => source?.CanWrite == true;
 
     public TreePolicy Policy => source?.Policy ?? new TreePolicy(CollectionLimits.DefaultPageBytes);
 

@@ -46,7 +46,7 @@ internal static class StoredHash
     private static RespValue? StoreJson(KeyState key, HashValue hash)
     {
         var (json, pages) = (hash.Encode(key.ValueBytesLimit), key.PageSource);
-        if (pages is not null && (json is null || IsLarge(json.Length, hash.Count, pages.Policy.PageBytes)) && pages.CanWrite)
+        if (pages is not null && (json is null || IsLarge(json.Length, hash.Count, pages.Policy.PageBytes)))
         {
             var paged = new PagedHash(key.Create(CollectionType.Hash));
             paged.Fill(hash.Fields);

@@ -76,7 +76,7 @@ internal sealed class KeyTransaction(CompoundCall call, KeyView view, RespValue?
             KeyCommand or MultiKeyCommand when IsReadOnly && (command.Traits & CommandTraits.Write) != 0 => _readOnly,
             KeyCommand or MultiKeyCommand => RunWithPages(command, arguments),
             SessionCommand { Name: "ping" or "echo" or "time" } keyless => DataCall.ResultOf(keyless.Run(Session, arguments)),
-            SessionCommand { Name: "scan" or "keys" } listing when Session.Services.HasTransactions => List(listing, arguments),
+            SessionCommand { Name: "scan" or "keys" } listing => List(listing, arguments),
             SessionCommand { Name: "select" } => Select(arguments),
             SessionCommand { Name: "publish" or "spublish" } publish => IsReadOnly ? _readOnly : Publish(publish, arguments),
             _ => ScriptCallErrors.NotAllowed(command),

@@ -14,8 +14,8 @@ internal static class RedisFailures
     public const int WorkerDelayMilliseconds = 250;
 
     public static RespValue CrossSlot { get; } = RespValue.Error(
-        "CROSSSLOT These keys cannot be used atomically. That needs transactions on all nodes, strong keys within a transaction's limits, "
-        + "and no command on a whole database. Hash tags do not help. Nothing was changed.");
+        "CROSSSLOT These keys cannot be used atomically. That needs strong keys within a transaction's limits, and no command on a "
+        + "whole database. Hash tags do not help. Nothing was changed.");
 
     public static RespValue TooManyReplies { get; } =
         RespValue.Unavailable("TRYAGAIN Too many large replies are waiting on this node. Nothing was changed. Try again.");

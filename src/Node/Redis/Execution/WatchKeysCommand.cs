@@ -38,7 +38,6 @@ internal static class WatchKeysCommand
 
     private static RespValue? Check(RedisSession session, TransactionKey key, int earlierKeys)
     {
-        if (earlierKeys > 0 && !session.Services.HasTransactions) return RedisFailures.CrossSlot;
         if (earlierKeys >= Transact.MaximumKeys) return _tooManyKeys;
         if (session.Services.Cluster.Ring is null) return LoginCommands.Loading;
         return KeyAccessRules.Check(session, key.Database, key.Stored, KeyAccess.Read)
@@ -75,18 +74,10 @@ internal static class WatchKeysCommand
     /// <summary>A plain read omits the tag of a missing key, which reveals that it was set and deleted. Returns null on failure.</summary>
     private static async ValueTask<ulong?> ReadMissingTagAsync(RedisSession session, byte[] key)
     {
-        if (session.Services.HasTransactions)
-        {
-            var engine = session.Services.Transactions!;
-            var queues = session.Services.Keys;
-            var step = await queues.RepeatWhileHeldAsync(ReadAsync, engine.Environment.DefaultDeadline).ConfigureAwait(false);
-            return (step as KeyRead)?.Tag;
+        var engine = session.Services.Transactions;
+        var step = await session.Services.Keys.RepeatWhileHeldAsync(ReadAsync, engine.Environment.DefaultDeadline).ConfigureAwait(false);
+        return (step as KeyRead)?.Tag;
 
-            ValueTask<ClientReply> ReadAsync(long deadline) => engine.Steps.ReadOrFailAsync(key, deadline);
-        }
-
-        var read = new TagOperation(key, ReadLevel.Tag);
-        var reply = await session.RunInQueueAsync(read).ConfigureAwait(false);
-        return reply.IsError ? null : read.Tag;
+        ValueTask<ClientReply> ReadAsync(long deadline) => engine.Steps.ReadOrFailAsync(key, deadline);
     }
 }

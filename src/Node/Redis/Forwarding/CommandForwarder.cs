@@ -29,7 +29,7 @@ internal sealed class CommandForwarder
     {
         (Services, Peers) = (services, peers);
         Keys = new ForwardedKeys(Environment, services.Prefixes);
-        services.Transactions!.Contended.Added += key => Environment.Detach(OnConflictAsync(key));
+        services.Transactions.Contended.Added += key => Environment.Detach(OnConflictAsync(key));
     }
 
     public RedisServices Services { get; }
@@ -38,7 +38,7 @@ internal sealed class CommandForwarder
 
     public ForwardedKeys Keys { get; }
 
-    public TransactionEnvironment Environment => Services.Transactions!.Environment;
+    public TransactionEnvironment Environment => Services.Transactions.Environment;
 
     /// <summary>Where a call should run; null for this node. Any loop may call it.</summary>
     public (ReplicaId Executor, Token Group)? RouteOf(DataCall call)

@@ -66,7 +66,7 @@ internal sealed class ForwardedCalls(KeyQueues queues, List<DelegatedPipeline> p
     /// <summary>A call that lacks pages runs again, unless its collection is damaged.</summary>
     private static bool HasReply(CallResult result) => result.Outcome is CallOutcome.Done or CallOutcome.NeedsPages;
 
-    /// <summary>Earlier releases do not know that kind of reply.</summary>
+    /// <summary>The wire format of forwarded replies has no such kind.</summary>
     private static bool HasEncodedPart(in RespValue reply)
     {
         foreach (ref readonly var item in reply.Items)

@@ -26,7 +26,7 @@ internal sealed class ForwardedRun(RedisServices services, Wire.ForwardCommands 
     /// <summary>Never throws.</summary>
     public async Task<ReplicaReply> CommitAsync()
     {
-        var engine = services.Transactions!;
+        var engine = services.Transactions;
         var batch = new ForwardedCalls(services.Keys, _pipelines);
         try
         {

@@ -47,7 +47,7 @@ internal sealed class RedisServer
             PubSub = new PubSub(firstLoop, node.Redis, settings, Meters, memory),
             Scripts = new ScriptService(settings.Scripts, memory),
         };
-        Services.Forwarder = settings.ForwardsContendedWrites ? new CommandForwarder(Services, node.Redis) : null;
+        Services.Forwarder = new CommandForwarder(Services, node.Redis);
         node.Redis.Executor = request =>
             node.Transactions.CallAsync(_ => new ForwardedRun(Services, request.Body).CommitAsync(), CancellationToken.None);
         Groups = [.. Enumerable.Range(0, loops).Select(index => new ConnectionGroup(this, index, input[index], output[index]))];

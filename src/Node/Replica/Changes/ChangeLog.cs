@@ -41,7 +41,7 @@ internal sealed class ChangeLog : IChangeSink
 
     /// <summary>Opens the log. Reads from disk on the calling thread.</summary>
     /// <param name="environment">The node.</param>
-    /// <param name="ring">The ring that the node has stored; null for none.</param>
+    /// <param name="ring">The ring that the node has stored; null for none, or for a held one.</param>
     public ChangeLog(ChangeLogEnvironment environment, Ring? ring)
     {
         _environment = environment;
@@ -56,8 +56,7 @@ internal sealed class ChangeLog : IChangeSink
         _reader = new ChangeLogReader(environment, _logged, _lock);
         _ring = ring;
         // A member that has crashed just after it joined has logged all its changes, although it has not saved that yet.
-        var hasJustJoined = ring?.StateOf(environment.Self) == RingMemberState.Joining && !_coverage.HasSavedBefore
-            && GatedFeature.Feeds.IsEnabledIn(ring.Document);
+        var hasJustJoined = ring?.StateOf(environment.Self) == RingMemberState.Joining && !_coverage.HasSavedBefore;
         lock (_lock) UseFeeds(hasJustJoined);
     }
 

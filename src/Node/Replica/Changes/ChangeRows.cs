@@ -31,8 +31,8 @@ internal readonly record struct LogState(ulong Start, ulong Stores, long KeepUnt
 
 /// <summary>Encodes the rows of the change log; see FORMAT.md.</summary>
 /// <remarks>
-/// The rows lie between the records and the hints. Earlier releases take them for hints of an unknown version, and skip them. The rows of
-/// one <em>origin</em>, the member that logged them, are its state, its journals and then its coverage.
+/// The rows lie between the records and the hints. The rows of one <em>origin</em>, the member that logged them, are its state,
+/// its journals and then its coverage.
 /// </remarks>
 internal static class ChangeRows
 {

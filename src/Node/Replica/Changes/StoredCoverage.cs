@@ -31,9 +31,9 @@ internal sealed class StoredCoverage(ChangeLogEnvironment environment, LoggedPre
         var stored = Store.StateOf(Self);
         var coverage = Store.CoverageOf(Self).ToList();
         HasSavedBefore = stored is not null;
-        // Each start saves the state. Until an upgrade is finalized, one that did not may have run a release that logs nothing.
+        // Each start saves the state. Unless a ring rules it out, one that did not may have run a release that logs nothing.
         var isValid = stored is { } state && state.Stores == environment.StoresHash
-            && (state.Start == environment.Start - 1 || (ring is not null && GatedFeature.Feeds.IsEnabledIn(ring.Document)));
+            && (state.Start == environment.Start - 1 || ring is not null);
         IsInvalid = !isValid && coverage.Count > 0;
         foreach (var prefix in isValid ? coverage : []) logged.Restore(prefix, environment.Now);
     }

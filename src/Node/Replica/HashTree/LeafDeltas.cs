@@ -23,17 +23,13 @@ internal sealed class LeafDeltas
     /// <summary>The length of a slice that also selects a subleaf.</summary>
     public const int LongSliceBits = 32;
 
-    /// <summary>A slice has <see cref="LeafShape.SliceBits"/> bits, in 3 bytes.</summary>
+    /// <summary>A slice has <see cref="LeafShape.SliceBits"/> bits, in 3 bytes. It is only read.</summary>
     private const byte ShortVersion = 1;
 
     /// <summary>A slice has <see cref="LongSliceBits"/> bits. The byte 2 would begin a <see cref="StoreNote"/>.</summary>
     private const byte LongVersion = 3;
 
     private readonly ArrayBufferWriter<byte> _note = new();
-    private byte _version;
-
-    /// <summary>True to write long slices from the next note on. Earlier releases cannot read them.</summary>
-    public bool SelectsSubleaves { get; set; }
 
     /// <summary>
     /// The note of all changes since the last <see cref="Clear"/>; empty if there were none. It is valid until the next
@@ -49,16 +45,10 @@ internal sealed class LeafDeltas
     {
         var delta = before ^ after;
         if (delta == 0) return;
-        if (_note.WrittenCount == 0)
-        {
-            _version = SelectsSubleaves ? LongVersion : ShortVersion;
-            _note.Write([_version]);
-        }
-
-        var (sliceBits, sliceBytes) = SliceOf(_version);
+        if (_note.WrittenCount == 0) _note.Write([LongVersion]);
+        var (sliceBits, sliceBytes) = SliceOf(LongVersion);
         var entry = _note.GetSpan(sliceBytes + sizeof(ulong));
-        var slice = (uint)(RowKey.TokenOf(rowKey).Value >> (64 - sliceBits));
-        BinaryPrimitives.WriteUInt32BigEndian(entry, slice << (32 - 8 * sliceBytes));
+        BinaryPrimitives.WriteUInt32BigEndian(entry, (uint)(RowKey.TokenOf(rowKey).Value >> (64 - sliceBits)));
         BinaryPrimitives.WriteUInt64LittleEndian(entry[sliceBytes..], delta);
         _note.Advance(sliceBytes + sizeof(ulong));
     }

@@ -31,7 +31,6 @@ internal sealed class SubleafPlan
     /// <param name="leafLimitBytes">Smaller leaves are not divided.</param>
     public static SubleafPlan Of(LeafShape shape, Ring ring, ReplicaId self, long tableBytes, long leafLimitBytes)
     {
-        if (!GatedFeature.Subleaves.IsEnabledIn(ring.Document)) return None;
         var partitions = ring.Document.Partitions.Length;
         var held = Enumerable.Range(0, partitions).Where(partition => ring.WriteOwnerIdsOf(partition).Contains(self))
             .Select(partition => shape.RangeOf(partition, partitions)).ToList();

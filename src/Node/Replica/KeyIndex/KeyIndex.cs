@@ -80,7 +80,9 @@ internal sealed class KeyIndex(IKeyIndexStore entries, ulong storeId) : IDisposa
     /// <summary>Returns the Unix time in milliseconds; null while the clock is not verified.</summary>
     public Func<long?> VerifiedTime { get; init; } = () => null;
 
-    /// <summary>Returns false while an earlier release, which does not update expiry times, may still write to the store.</summary>
+    /// <summary>
+    /// Returns false while the node may be held (<see cref="UpgradeHold"/>), and so may return to a release that updates no expiry times.
+    /// </summary>
     public Func<bool> StoresExpiry { get; init; } = () => false;
 
     /// <summary>Returns true for a key whose entry must outlast its expiry, because a watch that resumes may have to find it.</summary>

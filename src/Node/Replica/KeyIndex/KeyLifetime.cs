@@ -18,8 +18,6 @@ internal readonly record struct KeyLifetime(uint Seconds)
     public bool Expires => IsIndexed && this != Forever;
 
     /// <summary>The lifetime for an index that may not store expiry times.</summary>
-    public KeyLifetime WithoutExpiry => IsIndexed ? Forever : None;
-
     public static KeyLifetime Of(scoped in PlainRecord record) =>
         record.IsTombstone ? None : Until(record.ExpiresAtUnixMilliseconds ?? long.MaxValue);
 

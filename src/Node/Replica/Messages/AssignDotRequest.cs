@@ -110,7 +110,7 @@ internal sealed record AssignDotRequest : ReplicaRequest, ILocalKeyRequest
     /// <summary>Set if the write is a <see cref="MergeableUpdate"/>.</summary>
     public UpdateTerms? Terms { get; set; }
 
-    /// <summary>True if <see cref="GatedFeature.MergeableHistory"/> is enabled.</summary>
+    /// <summary>True if <see cref="VersionGate.MergeableHistory"/> is open.</summary>
     public bool KeepsHistory { get; set; }
 
     /// <summary>Replicas that the coordinator cannot send this write to. Their hints are stored in the same batch as the write.</summary>

@@ -31,8 +31,5 @@ internal interface IPeerView
     bool IsCatchingUp(Token token);
 
     /// <summary>True if a member's release is known to support a feature.</summary>
-    bool Supports(ReplicaId member, NodeFeature feature);
-
-    /// <summary>True if every member of the ring supports a feature.</summary>
-    bool AllSupport(NodeFeature feature);
+    bool Has(ReplicaId member, NodeFeature feature);
 }

@@ -10,12 +10,6 @@ namespace AkkaKv.Node;
 internal sealed record LagEnvironment(
     ReplicaId Self, TimeProvider Time, Func<ReplicaId, bool> IsReachable, Func<ReplicaId, long?> HintsPendingSince)
 {
-    /// <summary>Whether a member's release supports <see cref="BacklogQuery"/>.</summary>
-    public Func<ReplicaId, bool> ReportsBacklog { get; init; } = _ => true;
-
-    /// <summary>Whether a member may hold hints for this node. This is all that an earlier release reports.</summary>
-    public Func<ReplicaId, bool> MayHoldHints { get; init; } = _ => false;
-
     /// <summary>A lower bound of the time since this node last heard from a member that is down; zero for any other member.</summary>
     public Func<ReplicaId, TimeSpan> DowntimeOf { get; init; } = _ => TimeSpan.Zero;
 
@@ -227,11 +221,9 @@ internal sealed class LagMonitor
         var down = SourcesIn(dataCenter).Except(witnesses).ToList();
         foreach (var source in down)
         {
-            var isTakenOver = HaveTakenOver(witnesses, source);
-            // Earlier releases never take over, and the lag must not grow without limit during an upgrade.
-            if (!isTakenOver && !witnesses.Exists(witness => witness.LacksTakeover)) continue;
+            if (!HaveTakenOver(witnesses, source)) continue;
             var hasSurvivingCopies = down.Count < _writeQuorums[dataCenter];
-            source.AdvanceTo(witnesses.Min(witness => witness.DeliveredThrough), isComplete: isTakenOver && hasSurvivingCopies);
+            source.AdvanceTo(witnesses.Min(witness => witness.DeliveredThrough), isComplete: hasSurvivingCopies);
         }
     }
 
@@ -243,7 +235,7 @@ internal sealed class LagMonitor
             if (source.UnsettledCrash is not { } crash) continue;
             var witnesses = ReachableIn(dataCenter);
             var isDelivered = witnesses.Count > 0
-                && witnesses.TrueForAll(witness => witness.LacksTakeover || (witness.HasTakenOver(crash) && !witness.MayHoldHints));
+                && witnesses.TrueForAll(witness => witness.HasTakenOver(crash) && !witness.MayHoldHints);
             if (isDelivered || dataCenter == _localDataCenter) source.SettleCrash();
         }
     }
@@ -277,12 +269,9 @@ internal sealed class LagMonitor
         BacklogReport? report = null;
         try
         {
-            if (source.Id == _environment.Self)
-                report = ReportTo(source.Id, query);
-            else if (_environment.ReportsBacklog(source.Id))
-                report = await send(source.Id, query, CancellationToken.None).ConfigureAwait(false) as BacklogReport;
-            else if (!_environment.MayHoldHints(source.Id))
-                report = new BacklogReport(0, HasHints: false);
+            report = source.Id == _environment.Self
+                ? ReportTo(source.Id, query)
+                : await send(source.Id, query, CancellationToken.None).ConfigureAwait(false) as BacklogReport;
         }
         finally
         {

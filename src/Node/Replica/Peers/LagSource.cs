@@ -36,9 +36,6 @@ internal sealed class LagSource(RingMember member, long knownSince)
 
     public bool HasReported { get; private set; }
 
-    /// <summary>True if the member has reported in a release that does not take over hints.</summary>
-    public bool LacksTakeover { get; private set; }
-
     /// <summary>A crash whose range hints may still be pending. The watermarks stand still meanwhile.</summary>
     public MemberLoss? UnsettledCrash { get; private set; }
 
@@ -70,7 +67,6 @@ internal sealed class LagSource(RingMember member, long knownSince)
         ReceivedThrough = QueriedAt - Math.Min(report.LagMilliseconds, LongestAgeMilliseconds);
         MayHoldHints = report.HasHints;
         HasReported = true;
-        LacksTakeover = report.RingEpoch == 0;
         _takenOver = report.TakenOver;
     }
 

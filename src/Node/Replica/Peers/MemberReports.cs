@@ -10,8 +10,7 @@ internal delegate Task<NodeReport?> RequestMemberReport(RingMember member, NodeR
 /// <summary>Gathers the members' reports (<see cref="SelfReport"/>) for the cluster status.</summary>
 /// <remarks>
 /// Concurrent callers share one round of requests, and its result is cached for <see cref="Freshness"/>, or until the ring changes. Members
-/// that are unreachable or whose release does not support reports are skipped. Reports stay raw JSON, because their fields depend on the
-/// sender's release.
+/// that are unreachable are skipped. Reports stay raw JSON, because their fields depend on the sender's release.
 /// </remarks>
 internal sealed class MemberReports(NodeContext node, PeerTable peers, RequestMemberReport send)
 {
@@ -46,16 +45,8 @@ internal sealed class MemberReports(NodeContext node, PeerTable peers, RequestMe
     public ReplacementInfo? PeerReplacement =>
         Volatile.Read(ref _replacements).FirstOrDefault(report => report.Key != node.Self && peers.IsReachable(report.Key)).Value;
 
-    /// <summary>A peer's part in autoscaling, as of its latest report.</summary>
-    public AutoscalerRole AutoscalerRoleOf(ReplicaId peer)
-    {
-        if (Volatile.Read(ref _autoscaleModes).TryGetValue(peer, out var mode))
-            return mode == "off" ? AutoscalerRole.None : AutoscalerRole.Candidate;
-        // Earlier releases do not report their mode.
-        if (Volatile.Read(ref _autoscalers).ContainsKey(peer)) return AutoscalerRole.Singleton;
-        var hasYetToReport = LastSpaceOf(peer) is null && peers.Features.Knows(peer, NodeFeature.NodeReports);
-        return hasYetToReport ? AutoscalerRole.Candidate : AutoscalerRole.None;
-    }
+    /// <summary>True if a peer's autoscaler was enabled in its latest report, or if it has not reported yet.</summary>
+    public bool MayRunAutoscaler(ReplicaId peer) => Volatile.Read(ref _autoscaleModes).GetValueOrDefault(peer) != "off";
 
     /// <summary>
     /// The certificates and listeners in a member's latest report; null if it has not reported any. They are kept while the member is
@@ -93,15 +84,13 @@ internal sealed class MemberReports(NodeContext node, PeerTable peers, RequestMe
 
     /// <summary>Asks a member, or a node that is waiting to join, for its limits. Returns null if it does not report them.</summary>
     public async Task<TransferLimitsInfo?> TransferLimitsAsync(RingMember member) =>
-        peers.Features.Knows(member.ReplicaId, NodeFeature.NodeReports)
-        && await Send(member, new NodeReportQuery(false)).ConfigureAwait(false) is { } report && Parsed(report.Json) is { } json
+        await Send(member, new NodeReportQuery(false)).ConfigureAwait(false) is { } report && Parsed(report.Json) is { } json
             ? SectionOf<TransferLimitsInfo>(json, "transferLimits")
             : null;
 
     private async Task<ImmutableDictionary<ReplicaId, JsonElement>> RequestAllAsync(Ring ring, NodeReportQuery query)
     {
-        var members = ring.Members.Where(member => member.ReplicaId == node.Self || peers.IsReachable(member.ReplicaId))
-            .Where(member => peers.Features.Knows(member.ReplicaId, NodeFeature.NodeReports));
+        var members = ring.Members.Where(member => member.ReplicaId == node.Self || peers.IsReachable(member.ReplicaId));
         var responses = await Task.WhenAll(
             members.Select(async member => (member.ReplicaId, Report: await Send(member, query).ConfigureAwait(false))))
             .ConfigureAwait(false);

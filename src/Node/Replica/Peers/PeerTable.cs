@@ -12,9 +12,6 @@ internal sealed record PeerState(bool IsOpen, string Detail, bool IsOpenFromTher
     /// <summary>The ring epoch that the member last reported on the lane; 0 if unknown.</summary>
     public long RingEpoch { get; init; }
 
-    /// <summary>True if the member reported <see cref="NodeFeature.Gossip"/> when the lane opened.</summary>
-    public bool SupportsGossip { get; init; }
-
     /// <summary>True while the lane is idle and its timer runs slowly.</summary>
     public bool IsAsleep { get; init; }
 }
@@ -79,17 +76,17 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerProgress
     /// <summary>Heartbeat delay statistics for the other members.</summary>
     public HeartbeatDelays Lateness { get; } = new();
 
-    /// <summary>The features that each member's release supports.</summary>
+    /// <summary>The version and the features of each member.</summary>
     public NodeFeatures Features { get; } = new(
         context.Self, peerProgress, context.Settings.Security, hasBroker: context.Settings.Redis is not null,
         replacesMembers: context.Settings.Cluster.ReplaceAfter is not null)
     {
-        AllowsTransactions = context.Settings.AllowsTransactions,
         SoleCopies = new SoleCopies(context.Self, peerProgress, disk.Directory.Starts),
     };
 
     /// <summary>Finalizes an upgrade, given the members' current versions and reachability.</summary>
-    public Finalization Finalization => new(Features.Knows, replica => replica == context.Self || IsReachable(replica));
+    public Finalization Finalization => new(
+        ClusterVersions.Current, replica => replica == context.Self || IsReachable(replica) ? Features.VersionOf(replica) : null);
 
     /// <summary>Each peer's last reported sync progress, persisted on disk.</summary>
     public PeerProgressFile Progress => peerProgress;
@@ -133,9 +130,7 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerProgress
     public HintStatus? HintStatusOf(TokenRange tokens) =>
         context.Ring is { } ring ? CatchUp.StatusOf(tokens, ring, context.Self, IsReachable) : null;
 
-    public bool Supports(ReplicaId member, NodeFeature feature) => Features.Knows(member, feature);
-
-    public bool AllSupport(NodeFeature feature) => Features.AllKnow(feature);
+    public bool Has(ReplicaId member, NodeFeature feature) => Features.Has(member, feature);
 
     /// <summary>The ranking of an event loop.</summary>
     public PeerRanking RankingOf(int loop) =>
@@ -175,8 +170,6 @@ internal sealed class PeerTable(NodeContext context, NodeDisk disk, PeerProgress
 
     private LagMonitor CreateLagMonitor() => new(new LagEnvironment(context.Self, context.Time, IsReachable, disk.Hints.PendingSince)
     {
-        ReportsBacklog = member => Features.Knows(member, NodeFeature.Version040),
-        MayHoldHints = member => CatchUp.LacksFrom(other => other == member),
         DowntimeOf = member => Liveness.Downtimes.GetValueOrDefault(member),
         StartAfterCrash = disk.Directory.HasCrashed ? (ulong)disk.Directory.Starts : 0,
     });

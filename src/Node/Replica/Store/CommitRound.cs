@@ -46,24 +46,11 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
     /// <summary>The ring version that the round's first write was checked against.</summary>
     public long RingEpoch { get; set; }
 
-    /// <summary>True if the commit log may store only the changed parts of a large record.</summary>
-    public bool LogsDeltas { get; set; }
-
-    /// <summary>True if the changes to the key index may include expiry times.</summary>
-    public bool NotesExpiry { get; set; }
-
     /// <summary>The field indexes whose changes the round notes.</summary>
     public ImmutableArray<FieldIndex> Indexes
     {
         get => _fields.Indexes;
         set => _fields.Indexes = value;
-    }
-
-    /// <inheritdoc cref="LeafDeltas.SelectsSubleaves"/>
-    public bool NotesSubleaves
-    {
-        get => _leaves?.SelectsSubleaves == true;
-        set => _leaves?.SelectsSubleaves = value;
     }
 
     /// <summary>The rows whose further writes are parked until this round has ended.</summary>
@@ -262,7 +249,7 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
 
     private ReusedRange[] ReusedRangesOf(RoundRow row, ReadOnlyMemory<byte> encoded, bool hasSiblings)
     {
-        if (!LogsDeltas || row.Span.Length < CommonRanges.MinimumBytes) return [];
+        if (row.Span.Length < CommonRanges.MinimumBytes) return [];
         if (CommonRanges.AreLikely(encoded.Span)) return CommonRanges.Find(row.Span, encoded.Span);
         return hasSiblings && row.Span.Length >= SiblingDelta.MinimumBytes ? SiblingDelta.SharedValues(row.Borrowed!.Value, encoded) : [];
     }
@@ -282,6 +269,6 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
     private void NoteChange(RoundRow row, RowDigest before, RowDigest after)
     {
         _leaves?.Add(row.Key.Span, before.Hash, after.Hash);
-        if (before.Lifetime != after.Lifetime) _keys?.Add(row.Id.Key.Span, NotesExpiry ? after.Lifetime : after.Lifetime.WithoutExpiry);
+        if (before.Lifetime != after.Lifetime) _keys?.Add(row.Id.Key.Span, after.Lifetime);
     }
 }

@@ -28,7 +28,7 @@ internal static class OwnerCheck
         if (fenceEpoch > appliedEpoch)
             return new ReplicaRefusal(RefusalReason.StaleRing, $"this node does not use ring {fenceEpoch} yet");
         // The requester's move has ended, and this node may never have seen it, in which case it has not marked the requester.
-        if (ring.MarkTerm > 0 && ring.PartitionAt(partition) is { Phase: MovePhase.None } stable && fenceEpoch < stable.ChangedInEpoch)
+        if (ring.PartitionAt(partition) is { Phase: MovePhase.None } stable && fenceEpoch < stable.ChangedInEpoch)
             return new ReplicaRefusal(RefusalReason.StaleRing, $"the partition's owners have changed since ring {fenceEpoch}");
         if (leaves != new LeafRange((int)range.FromLeaf, (int)range.UntilLeaf) || !ring.WriteOwnerIdsOf(partition).Contains(self))
             return new ReplicaRefusal(RefusalReason.StaleRing, $"this node does not own the partition in ring {ring.Epoch}");

@@ -17,12 +17,8 @@ internal static class Pruning
     /// <summary>A record with this many <see cref="RetryMarks"/> is pruned even if its key is still being written.</summary>
     public const int ManyMarks = 32;
 
-    /// <summary>
-    /// True if a replica's entries may be pruned because it was removed from the ring. This needs a finalized upgrade, because an earlier
-    /// release would salvage the replica's superseded versions as new ones.
-    /// </summary>
-    public static bool IsFormerMember(Ring? ring, ReplicaId replica) =>
-        ring?.StateOf(replica) == RingMemberState.Removed && GatedFeature.FormerMemberPruning.IsEnabledIn(ring.Document);
+    /// <summary>True if a replica's entries may be pruned because it was removed from the ring.</summary>
+    public static bool IsFormerMember(Ring? ring, ReplicaId replica) => ring?.StateOf(replica) == RingMemberState.Removed;
 
     /// <summary>True if the record should not wait for its partition's next regular purge.</summary>
     public static bool IsOvergrown(Record record, Func<ReplicaId, bool> isFormerMember) =>

@@ -241,11 +241,11 @@ internal sealed class PurgeTable
     /// <param name="self">This node.</param>
     public void UseRing(RingDocument? before, RingDocument after, ReplicaId self)
     {
-        var term = Ring.MarkTermOf(after);
-        if (term == 0) return;
+        // The members of such a ring have kept no marks, so only a survey finds their stray copies.
+        if (after.Version < ClusterVersion.Version050) return;
 
         // A cluster that keeps marks from its first ring has no unmarked copies.
-        if (after.Epoch == DataDirectory.FirstEpoch) NoteSurveyed([TokenRange.All], term);
+        if (after.Epoch == DataDirectory.FirstEpoch) NoteSurveyed([TokenRange.All], Ring.MarkTermOf(after));
         if (before is null) return;
         MarkAll(FormerOwners.Between(before, after, self));
         if (after.Generation == before.Generation) return;

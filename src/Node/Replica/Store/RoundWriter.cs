@@ -70,9 +70,6 @@ internal sealed class RoundWriter(
     {
         _now = Monotonic.Milliseconds(time);
         _committing = before;
-        round.LogsDeltas = IsEnabled(GatedFeature.SiblingDeltas);
-        round.NotesExpiry = IsEnabled(GatedFeature.IndexedExpiry);
-        round.NotesSubleaves = IsEnabled(GatedFeature.Subleaves);
         round.Indexes = fence.Ring?.StoredIndexes ?? Keys?.Declared ?? [];
         while (!round.IsFull && TakeGroup(round))
         {
@@ -87,8 +84,6 @@ internal sealed class RoundWriter(
         // Discard rows that only rejected writes looked up.
         if (round.IsEmpty) round.Clear();
     }
-
-    private bool IsEnabled(GatedFeature feature) => fence.Ring is { } ring && feature.IsEnabledIn(ring.Document);
 
     /// <summary>Dequeues the next group of writes and pairs them with their rows; false if the queue is empty.</summary>
     private bool TakeGroup(CommitRound round)

@@ -18,7 +18,6 @@ internal sealed class PartitionPreparer(RegisterCoordinator coordinator, Partiti
         var (ring, environment) = (coordinator.Ring, coordinator.Environment);
         var owners = ring.WriteOwnerIdsOf(partition);
         if (ring.PartitionAt(partition).Phase != MovePhase.None || !owners.All(environment.IsReachable)) return;
-        if (!environment.AllNodesSupport(NodeFeature.PartitionPromises)) return;
 
         // Raise it as little as possible: the floor also rejects the rounds in flight below it.
         _rejectedAt.Remove(partition, out var reported);

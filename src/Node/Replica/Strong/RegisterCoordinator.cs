@@ -48,9 +48,6 @@ internal sealed record RegisterEnvironment(ReplicaId Self, ulong Process, TimePr
     /// <summary>Chooses the replicas of a read.</summary>
     public required PeerRanking Ranking { get; init; }
 
-    /// <summary>Whether every member of the ring supports a feature.</summary>
-    public required Func<NodeFeature, bool> AllNodesSupport { get; init; }
-
     /// <summary>The local purge number and floor of a token's partition.</summary>
     public required Func<Token, PurgeState> PurgeOf { get; init; }
 

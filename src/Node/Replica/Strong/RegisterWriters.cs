@@ -8,7 +8,7 @@ namespace AkkaKv.Node;
 /// that writer's earlier ones (see <see cref="Register"/>).
 /// </summary>
 /// <remarks>
-/// Older clients count their IDs from 1 and share one writer among all in-flight writes. The receiving node therefore gives their writes a
+/// A caller may count its IDs from 1 and share one writer among all in-flight writes. The receiving node therefore gives its writes a
 /// new ID, and only that node may retry them. An ID whose number is a timestamp (<see cref="WriteIdSource.NextStamp()"/>) is stored as its
 /// <see cref="WriteId.StoredForm"/>, so every node recognizes that write. The number of writers is bounded by the peak number of in-flight
 /// writes. Not thread-safe.

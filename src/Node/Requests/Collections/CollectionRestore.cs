@@ -24,12 +24,8 @@ internal sealed class CollectionRestore(TransactionEngine engine)
 
     /// <summary>Runs <see cref="RestoredHead.Install"/>. Returns null if it has succeeded.</summary>
     /// <remarks>All heads read the fence. Declaring it makes them share batches instead of competing for its lock.</remarks>
-    public Task<RequestFailure?> InstallHeadAsync(Put head, bool overwrite)
-    {
-        if (CollectionHead.HasBuffers(head.Value, head.ContentType) && !new PageFinder(engine).Policy.MayBuffer)
-            return Task.FromResult<RequestFailure?>(new BadRequest(GatedFeature.BufferedCollections.Refusal));
-        return RunAsync(view => RestoredHead.Install(view, head, overwrite), reads: [], writes: [TransactionKeys.RestoreFence, head.Key]);
-    }
+    public Task<RequestFailure?> InstallHeadAsync(Put head, bool overwrite) =>
+        RunAsync(view => RestoredHead.Install(view, head, overwrite), reads: [], writes: [TransactionKeys.RestoreFence, head.Key]);
 
     /// <summary>Returns a <see cref="PartialDigest"/> from a position on, or a failure.</summary>
     public async Task<ClientReply> DigestAsync(ReadOnlyMemory<byte> key, long position)

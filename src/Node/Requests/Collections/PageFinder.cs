@@ -29,12 +29,9 @@ internal sealed class PageFinder(TransactionEngine engine, TransactionView? view
 
     public TreePolicy Policy => new(engine.Environment.Collections.PageBytes)
     {
-        MayBuffer = engine.Environment.Cluster.Ring is { } ring && GatedFeature.BufferedCollections.IsEnabledIn(ring.Document),
-        Partitions = engine.Environment.HasLocalTransactions ? engine.Environment.Cluster.Ring!.Document.Partitions.Length : 0,
+        Partitions = engine.Environment.Cluster.Ring?.Document.Partitions.Length ?? 0,
         DefersFlush = DefersFlush,
     };
-
-    public bool CanWrite => engine.IsSupported;
 
     /// <summary>True if an operation lacked a page, or needs a large transaction. Its result is then invalid.</summary>
     public bool HasRequests => _requested is not null || _isOutgrown;
@@ -110,10 +107,8 @@ internal sealed class PageFinder(TransactionEngine engine, TransactionView? view
     private static TreePage? Verified(StoredValue? value, ulong checksum) =>
         value is not null && new TreePage(value.Bytes) is var page && page.Checksum == checksum ? page : null;
 
-    /// <summary>A call that needs no transaction must not be the one that makes the ring exclude earlier releases.</summary>
-    private bool MayGrow() => view is not null
-        || (!OnlyKey.IsEmpty && engine.IsSupported && (engine.IsEnabled || Policy.MayBuffer)
-            && engine.Environment.Cluster.Ring!.Conflicts.AllowsTransactions(OnlyKey.Span));
+    private bool MayGrow() =>
+        view is not null || (!OnlyKey.IsEmpty && engine.Environment.Cluster.Ring?.Conflicts.AllowsTransactions(OnlyKey.Span) == true);
 
     private async Task LoadAsync(ReadOnlyMemory<byte>[] keys, TaskCompletionSource<KeyRead?[]> result)
     {

@@ -18,7 +18,7 @@ internal sealed class PageGatherer(TransactionEngine engine, ReadOnlyMemory<byte
     public static bool IsNeeded(TransactionEnvironment environment, VersionedValue anchor, StoredValue head)
     {
         var ring = environment.Cluster.Ring!;
-        if (!environment.HasLocalTransactions || ring.OwnerSets.Count == 1) return false;
+        if (ring.OwnerSets.Count == 1) return false;
         if (CollectionHead.IdOf(head.Bytes, head.ContentType) == Guid.Empty) return false;
         var home = PageHome.Of(anchor.Value.Span, ring.Document.Partitions.Length, CollectionHead.Decode(head.Bytes).Root.Measure().Bytes);
         return home != PageHome.Anywhere && anchor.ContentType != home.AnchorType;

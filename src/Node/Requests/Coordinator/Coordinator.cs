@@ -324,7 +324,7 @@ internal sealed class Coordinator : IRegisterPort
     /// <summary>All requests of operations pass through here, so no record leaves without its stray mark.</summary>
     private void Dispatch(ulong number, in PendingReplicaRequest pending)
     {
-        if (OutgoingRecords.PrerequisiteOf(Environment, Ring!, pending.Replica, pending.Request) is { } prerequisite)
+        if (OutgoingRecords.PrerequisiteOf(Environment, pending.Replica, pending.Request) is { } prerequisite)
         {
             _pending[number] = pending with { IsHeld = true };
             _port.Send(Environment.Self, number, prerequisite, pending.Deadline, pending.RingEpoch);

@@ -40,17 +40,13 @@ internal sealed class CoordinatorEnvironment(RequestSettings settings, IRequestH
 
     public OverdueWrites Overdue => settings.Overdue;
 
-    // Operations pass these three on as predicates, so they are bound once.
+    // Operations pass these two on as predicates, so they are bound once.
     public Func<ReplicaId, bool> IsReachable { get; } = host.Peers.IsReachable;
-
-    public Func<NodeFeature, bool> AllNodesSupport { get; } = host.Peers.AllSupport;
 
     public Func<Token, bool> IsCatchingUp { get; } = host.Peers.IsCatchingUp;
 
     /// <summary>True if this node follows the rule of <see cref="ThirdCopies"/>.</summary>
-    public bool RequiresThirdCopies => host.Peers.Supports(Self, NodeFeature.ThirdCopies);
-
-    public bool HasKeyIndex(ReplicaId member) => host.Peers.Supports(member, NodeFeature.KeyIndex);
+    public bool RequiresThirdCopies => host.Peers.Has(Self, NodeFeature.ThirdCopies);
 
     public bool IsOnThisLoop(Token token) => host.IsOnThisLoop(token);
 
@@ -69,7 +65,6 @@ internal sealed class CoordinatorEnvironment(RequestSettings settings, IRequestH
     {
         Ranking = Ranking,
         IsReachable = IsReachable,
-        AllNodesSupport = AllNodesSupport,
         PurgeOf = host.PurgeOf,
         RecoverIntent = host.RecoverIntent,
         Space = Space,

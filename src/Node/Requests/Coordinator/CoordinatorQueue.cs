@@ -124,7 +124,7 @@ internal sealed class CoordinatorQueue : ICoordinatorPort
 
     /// <summary>Nodes of the previous release always extend the expiry, so all nodes do until the upgrade is finalized.</summary>
     private MergeableUpdate WithEnabledExpiry(MergeableUpdate update) =>
-        _coordinator.Ring is { } ring && !GatedFeature.InitialExpiry.IsEnabledIn(ring.Document)
+        _coordinator.Ring is { } ring && !VersionGate.InitialExpiry.IsOpenIn(ring.Document)
             ? update with { KeepsExpiry = false }
             : update;
 

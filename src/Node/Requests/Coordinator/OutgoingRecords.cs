@@ -10,9 +10,9 @@ namespace AkkaKv.Node;
 internal static class OutgoingRecords
 {
     /// <summary>The request that the local replica must grant first; null if there is none.</summary>
-    public static MarkHolderRequest? PrerequisiteOf(CoordinatorEnvironment environment, Ring ring, ReplicaId to, ReplicaRequest request)
+    public static MarkHolderRequest? PrerequisiteOf(CoordinatorEnvironment environment, ReplicaId to, ReplicaRequest request)
     {
-        if (ring.MarkTerm == 0 || request is not ReplicaStore store || to == environment.Self) return null;
+        if (request is not ReplicaStore store || to == environment.Self) return null;
         var token = Token.Of(store.Key.Span);
         var purge = environment.PurgeOf(token);
         var isKnownHolder = store.HintFor == default || purge.Marks.Covers(to, store.PurgeNumber);

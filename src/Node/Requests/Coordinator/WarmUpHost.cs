@@ -43,9 +43,7 @@ internal sealed class WarmUpHost(ReplicaId self, Ring ring, TimeProvider time) :
 
     public bool IsCatchingUp(Token token) => false;
 
-    public bool Supports(ReplicaId member, NodeFeature feature) => true;
-
-    public bool AllSupport(NodeFeature feature) => true;
+    public bool Has(ReplicaId member, NodeFeature feature) => true;
 
     public NotReady? WhyNotReady(Ring? ring) => null;
 

@@ -155,7 +155,7 @@ internal sealed class LaneProtocol
         {
             ReplicaReply => refusal,
             Found or ScanPage when refusal.Reason == RefusalReason.Unreadable =>
-                new AnswerTooLarge(ProtocolCodec.Encode(response.Message).Length, Outbox.MessageLimitBytes),
+                new AnswerTooLarge(ProtocolCodec.Encode(response.Message).Length, LaneInbox.MaximumMergedBytes),
             Found or ScanPage => Overloaded.Of(OverloadReason.UnreadResponses),
             // A write may have taken effect, so it must not be reported as rejected. The peer learns the outcome by retrying.
             _ => null,
@@ -294,10 +294,10 @@ internal sealed class LaneProtocol
             return null;
         }
 
-        return body.MaximumBytes > Outbox.MessageLimitBytes
+        return body.MaximumBytes > LaneInbox.MaximumMergedBytes
             ? new ReplicaRefusal(
                 RefusalReason.Unreadable,
-                $"a {message.GetType().Name} of {body.MaximumBytes} bytes exceeds the {Outbox.MessageLimitBytes}-byte limit " +
+                $"a {message.GetType().Name} of {body.MaximumBytes} bytes exceeds the {LaneInbox.MaximumMergedBytes}-byte limit " +
                 $"of the lane to {PeerName}")
             : new ReplicaRefusal(RefusalReason.Overloaded, $"the lane to {PeerName} is full; reduce the load, or add nodes");
     }

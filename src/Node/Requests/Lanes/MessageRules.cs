@@ -55,8 +55,7 @@ internal static class MessageRules
 
         // The change feed
         MessageKind.ChangeSubscribe or MessageKind.ChangeSubscribed or MessageKind.ChangePoll or MessageKind.ChangeBatch
-            or MessageKind.ChangeReplay or MessageKind.ChangeRead or MessageKind.ChangePage
-            or MessageKind.ChangeImport => MessageRule.NodesOnly,
+            or MessageKind.ChangeRead or MessageKind.ChangePage or MessageKind.ChangeImport => MessageRule.NodesOnly,
 
         // Between Redis servers
         MessageKind.ChannelPublish or MessageKind.ChannelCountQuery or MessageKind.ChannelListQuery or MessageKind.ChannelCounts

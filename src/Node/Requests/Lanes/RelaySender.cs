@@ -12,7 +12,7 @@ internal sealed record RelayEnvironment(IPeerView Peers, PeerRanking Ranking, Ti
 {
     public ReplicaId Self => Peers.Self;
 
-    public bool IsUsable(ReplicaId member) => Peers.IsReachable(member) && Peers.Supports(member, NodeFeature.Relays);
+    public bool IsUsable(ReplicaId member) => Peers.IsReachable(member);
 }
 
 /// <summary>

@@ -4,7 +4,7 @@ namespace AkkaKv.Node;
 
 /// <summary>Converts between the cursors of clients and the positions of coordinators (<see cref="ListingCursor"/>).</summary>
 /// <remarks>
-/// Until the upgrade is finalized, the next page may go to a node of an earlier release. Such a node returns and expects bare positions.
+/// Until the upgrade is finalized, the next page may go to a node of version 0.5.0, which returns and expects bare positions.
 /// </remarks>
 internal static class ClientCursors
 {
@@ -27,5 +27,5 @@ internal static class ClientCursors
     public static ReadOnlyMemory<byte> CursorOf(IListing listing, ReadOnlyMemory<byte> position, Ring? ring) =>
         AreChecked(ring) ? ListingCursor.Of(listing, position) : position;
 
-    private static bool AreChecked(Ring? ring) => ring is not null && GatedFeature.CheckedCursors.IsEnabledIn(ring.Document);
+    private static bool AreChecked(Ring? ring) => ring is not null && VersionGate.CheckedCursors.IsOpenIn(ring.Document);
 }

@@ -52,20 +52,6 @@ internal static class RequestCheck
                 + (request is Add ? " For a counter that works on any key, use `akkakv update KEY --add N`." : ""));
     }
 
-    /// <summary>Rejects a request that a member running an older release could not coordinate.</summary>
-    public static RequestFailure? ValidateFeatures(IProtocolMessage request, Func<NodeFeature, bool> allNodesSupport) =>
-        request is Add { TimeToLive: not null } && !allNodesSupport(NodeFeature.CounterExpiry)
-            ? new BadRequest("Not every node is known to support a time to live on counters. Nothing was added. Upgrade all nodes first.")
-            : null;
-
-    /// <summary>Rejects a request that would store a format before the upgrade is finalized.</summary>
-    public static RequestFailure? ValidateFormat(IProtocolMessage request, Ring ring)
-    {
-        if (request is not MergeableUpdate) return null;
-        var feature = GatedFeature.MergeableValues;
-        return feature.IsEnabledIn(ring.Document) ? null : new BadRequest(feature.Refusal);
-    }
-
     private static bool IsReservedFor(ClientRequest request) => request switch
     {
         Get => ReservedKeys.IsInternal(request.Key.Span) && !request.Key.Span.SequenceEqual(RunningBackups.Key),

@@ -20,8 +20,6 @@ internal sealed class RequestEntry(RequestRouterEnvironment environment)
         ?? environment.WhyNotReady(ring)
         ?? RequestCheck.ValidateQuorum(request, ring!, ring!.DataCenterOf(environment.Self))
         ?? RequestCheck.ValidateRule(request, ring)
-        ?? RequestCheck.ValidateFeatures(request, environment.AllNodesSupport)
-        ?? RequestCheck.ValidateFormat(request, ring)
         ?? RequestCheck.ValidateRetry(request, ring);
 
     /// <summary>Adds a valid request that has no ticket to a permit, or returns its rejection.</summary>

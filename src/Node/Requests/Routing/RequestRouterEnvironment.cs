@@ -37,8 +37,6 @@ internal sealed class RequestRouterEnvironment(RequestSettings settings, IReques
 
     public Func<ReplicaId, bool> LacksWrites { get; } = host.Peers.HoldsHintsFor;
 
-    public Func<NodeFeature, bool> AllNodesSupport { get; } = host.Peers.AllSupport;
-
     /// <summary>Whether the node has served <see cref="SilenceDetector{TNode}.WarmUpRequests"/>.</summary>
     public bool IsWarm() => isWarm();
 

@@ -80,7 +80,7 @@ internal sealed class DecisionPool(TransactionEnvironment environment, StepSende
         foreach (var key in keys) environment.Detach(key.DeleteAsync());
     }
 
-    /// <summary>Earlier releases would drop intents, so the ring must exclude them before the first one is staged.</summary>
+    /// <summary>Backups and rule changes ignore intents unless the ring has the mark, so it must precede the first one.</summary>
     private async ValueTask<RequestFailure?> EnableAsync()
     {
         if (_enabling is { IsCompletedSuccessfully: true, Result: null }) return null;
@@ -94,7 +94,7 @@ internal sealed class DecisionPool(TransactionEnvironment environment, StepSende
         var isRequired = environment.Cluster.Ring!.Document.Features.Contains(NodeFeature.Transactions);
         if (!isRequired && await environment.EnableAsync().ConfigureAwait(false) is { } failure) return failure;
         var unwritten = await MarkEnabledAsync(TransactionKeys.Enabled).ConfigureAwait(false);
-        if (unwritten is not { IsOutage: true } || !environment.HasLocalTransactions) return unwritten;
+        if (unwritten is not { IsOutage: true }) return unwritten;
         return await MarkEnabledAsync(environment.Copies.Enabled.FindAvailable(environment.Cluster)).ConfigureAwait(false);
     }
 

@@ -63,7 +63,7 @@ internal sealed class IdempotencyReceipt
         if (cluster.ClockFault is { } fault) return fault;
 
         // Without a strong rule, the hidden keys become strong only when the ring requires transactions.
-        if (cluster.Ring is { Conflicts.HasStrong: false } && engine.IsSupported
+        if (cluster.Ring is { Conflicts.HasStrong: false }
             && await engine.Environment.EnableAsync().ConfigureAwait(false) is { } disabled)
         {
             return disabled;

@@ -13,7 +13,7 @@ internal static class TransactReceipt
 
     /// <summary>Returns a receipt without a stamp or hash. If the results do not fit, it holds a failure instead.</summary>
     /// <param name="reply">The response.</param>
-    /// <param name="isLarge">True to compress the results. Earlier releases cannot read them, but they also reject the request.</param>
+    /// <param name="isLarge">True to compress the results.</param>
     public static Wire.Receipt Of(ClientReply reply, bool isLarge)
     {
         if (reply is not Transacted done) return new() { Failure = FailureCodec.ToWire((RequestFailure)reply) };

@@ -26,9 +26,6 @@ internal sealed class TransactionEngine
         Recovery = new IntentRecovery(environment, _services.Steps);
     }
 
-    public static BadRequest Unsupported { get; } = new(
-        "Not every node is known to support transactions. Nothing was changed. Upgrade all nodes, with akkakv.transactions on.");
-
     public TransactionEnvironment Environment { get; }
 
     public KeyScheduler Scheduler => Environment.Scheduler;
@@ -50,10 +47,7 @@ internal sealed class TransactionEngine
     /// <summary>The number of transactions from which a loop gathers unrelated ones.</summary>
     public int BusyCount { get; set; } = 8;
 
-    /// <summary>False during a rolling upgrade from a release without transactions. Any thread may read it.</summary>
-    public bool IsSupported => IsEnabled || Environment.Cluster.AllNodesSupport(NodeFeature.Transactions);
-
-    /// <summary>True once the ring excludes the releases without transactions.</summary>
+    /// <summary>True once the ring has <see cref="NodeFeature.Transactions"/>.</summary>
     public bool IsEnabled => Environment.Cluster.Ring?.Document.Features.Contains(NodeFeature.Transactions) == true;
 
     private IEventLoops Loops => Environment.Loops;
@@ -98,7 +92,6 @@ internal sealed class TransactionEngine
     private RequestFailure? Validate(Transaction transaction)
     {
         if (Environment.Cluster.Ring is not { } ring) return new NotReady("it has no ring yet");
-        if (!IsSupported) return Unsupported;
         foreach (var key in transaction.Reads)
         {
             if (TransactionView.Validate(key, ring) is { } failure) return failure;

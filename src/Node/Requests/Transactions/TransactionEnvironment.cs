@@ -45,8 +45,6 @@ internal sealed record TransactionEnvironment(
     /// <summary>Receives an unexpected exception of background work.</summary>
     public required Action<Exception> Report { get; init; }
 
-    public bool HasLocalTransactions => Cluster.Ring is { } ring && GatedFeature.LocalTransactions.IsEnabledIn(ring.Document);
-
     /// <summary>Monotonic milliseconds.</summary>
     public long Now => Cluster.Now;
 

@@ -77,7 +77,7 @@ internal sealed class TransactionExecutor(CommitServices services)
     /// <summary>True if the next transaction may write, and would otherwise wait for the commit's resolves.</summary>
     /// <remarks>A batch on contended keys locks them, and so waits in any case. It should keep growing meanwhile.</remarks>
     private bool ShouldChainTo(UnresolvedCommit commit) =>
-        _queue is [{ Transaction: { LocksKeys: false, Writes.Count: > 0 } next }, ..] && services.Steps.HasVectors
+        _queue is [{ Transaction: { LocksKeys: false, Writes.Count: > 0 } next }, ..]
         && next.Writes.Concat(next.Reads).Any(commit.HasIntentIn) && services.Contended.FindAmong(next.Reads).IsEmpty;
 
     private async ValueTask ResolveAsync(UnresolvedCommit? commit)

@@ -40,7 +40,7 @@ internal sealed class LogHandover(WatchEnvironment environment, WatchScheduler s
     private ReplicaId? ChooseHeir()
     {
         var staying = _ring.Members.Where(member => member.TakesShare).Select(member => member.ReplicaId)
-            .Where(member => environment.CanReach(member) && environment.KeepsChanges(member)).ToList();
+            .Where(environment.CanReach).ToList();
         var local = staying.FindAll(member => _ring.DataCenterOf(member) == _ring.DataCenterOf(environment.Self));
         var heirs = local.Count > 0 ? local : staying;
         var index = _ring.Document.Members.IndexOf(_ring.MemberOf(environment.Self)!);

@@ -54,7 +54,7 @@ internal sealed class ReplayFetch(WatchContext context, WatchTopic topic, Replay
     {
         if (position >= until || !topic.IsConfirmedBy(member)) return;
         if (!Environment.CanReach(member)) context.Feeds.Resubscribe(topic, member);
-        else if (!CanLocate(position) || !Environment.KeepsChanges(member)) _page.Add(index, Gap(until));
+        else if (!CanLocate(position)) _page.Add(index, Gap(until));
         else Send(member, RequestOf(member, position, until), OnResponse);
 
         void OnResponse(IProtocolMessage response)
@@ -75,7 +75,7 @@ internal sealed class ReplayFetch(WatchContext context, WatchTopic topic, Replay
         foreach (var member in topic.Members)
         {
             if (!Environment.CanReach(member)) _silent.Add(member);
-            else if (Environment.KeepsChanges(member)) Send(member, request, reply => OnResponse(member, reply));
+            else Send(member, request, reply => OnResponse(member, reply));
         }
 
         void OnResponse(ReplicaId member, IProtocolMessage response)

@@ -14,8 +14,8 @@ namespace AkkaKv.Node;
 /// 2  ListingToken
 /// 3  PrefixToken   a marker (4), the fields of PrefixTokenCodec, and zeros up to 11 bytes plus a multiple of 6
 /// </code>
-/// <para>Releases up to 0.4.0 issue tokens of kind 3 with the same lengths, but without the marker. Each release resets a watch that has
-/// the other's token, instead of rejecting it.</para>
+/// <para>Releases up to 0.4.0 issued tokens of kind 3 with the same lengths, but without the marker. An application may have stored one,
+/// so it resets the watch instead of being rejected.</para>
 /// </remarks>
 internal abstract record ResumeToken
 {

@@ -27,12 +27,6 @@ internal interface IWatchPort
 internal sealed record WatchEnvironment(
     ReplicaId Self, WatchSettings Settings, TimeProvider Time, Random Random, Func<ReplicaId, bool> IsReachable)
 {
-    /// <summary>Whether a node is known to support <see cref="NodeFeature.Watch"/>.</summary>
-    public Func<ReplicaId, bool> SupportsWatch { get; init; } = _ => true;
-
-    /// <summary>Whether a node is known to support <see cref="NodeFeature.ChangeLogs"/>.</summary>
-    public Func<ReplicaId, bool> KeepsChanges { get; init; } = _ => true;
-
     /// <summary>Whether the first node, a peer, has recently reported that it can reach the second.</summary>
     public Func<ReplicaId, ReplicaId, bool> IsReachableFrom { get; init; } = (_, _) => false;
 
@@ -60,5 +54,5 @@ internal sealed record WatchEnvironment(
     public long WallTime => Time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>True if a member's change log can be contacted now.</summary>
-    public bool CanReach(ReplicaId member) => member == Self || (IsReachable(member) && SupportsWatch(member));
+    public bool CanReach(ReplicaId member) => member == Self || IsReachable(member);
 }

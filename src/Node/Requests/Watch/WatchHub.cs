@@ -202,12 +202,7 @@ internal sealed class WatchHub : IFeedListener, IResolverListener
     private RequestFailure? CheckCluster()
     {
         if (_environment.CheckReadiness() is { } notReady) return notReady;
-        if (_ring?.MemberOf(_environment.Self) is null) return new NotReady("it is not a member of the ring");
-        // A member that has never connected has reported no features, which says nothing about its release.
-        return _ring.Members.FirstOrDefault(member => !_environment.SupportsWatch(member.ReplicaId)
-            && _environment.IsReachable(member.ReplicaId)) is { } older
-            ? new WatchUnsupported(older.Name)
-            : null;
+        return _ring?.MemberOf(_environment.Self) is null ? new NotReady("it is not a member of the ring") : null;
     }
 
     private BadRequest? ParseToken(WatchKeys request, KeyFilter filter, out ResumeToken? token)

@@ -17,7 +17,7 @@ internal static class ListenerExposure
     {
         if (!settings.Security.IsAkkaPortProtected) yield return Akka;
         if (mode == AccessMode.Enforced) yield break;
-        if (settings.HasLaneDoor && settings.Security.Remote is null && !HostText.IsLoopback(settings.RemoteHost)) yield return Lanes;
+        if (settings.Security.Remote is null && !HostText.IsLoopback(settings.RemoteHost)) yield return Lanes;
         // HTTPS encrypts, but does not authenticate clients.
         if (servesHttp && !HostText.IsLoopback(settings.HttpHost)) yield return Http;
         if (settings.Redis is { } redis && !HostText.IsLoopback(redis.Host)) yield return Redis;

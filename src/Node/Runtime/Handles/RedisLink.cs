@@ -24,7 +24,7 @@ internal sealed class RedisLink(NodeContext node, PeerTable peers, ReplicaLink r
     /// <summary>True if this node has received a frame from every peer that has a broker, so that they can all reach it.</summary>
     public bool IsReachedByAll => node.Ring is { } ring && ring.Members.All(member =>
         member.ReplicaId == Self
-        || (peers.Progress.Of(member.ReplicaId) is not null && !peers.Features.Knows(member.ReplicaId, NodeFeature.Channels))
+        || (peers.Progress.Of(member.ReplicaId) is not null && !peers.Features.Has(member.ReplicaId, NodeFeature.Channels))
         || peers.States.GetValueOrDefault(member.ReplicaId) is { IsOpen: true, IsOpenFromThere: true });
 
     /// <summary>This node, and every peer that has a broker and an open lane.</summary>
@@ -33,13 +33,13 @@ internal sealed class RedisLink(NodeContext node, PeerTable peers, ReplicaLink r
         List<ReplicaId> brokers = [Self];
         foreach (var (peer, state) in peers.States)
         {
-            if (state.IsOpen && peers.Features.Knows(peer, NodeFeature.Channels)) brokers.Add(peer);
+            if (state.IsOpen && peers.Features.Has(peer, NodeFeature.Channels)) brokers.Add(peer);
         }
 
         return brokers;
     }
 
-    public bool IsServing(ReplicaId peer) => peers.IsReachable(peer) && peers.Features.Knows(peer, NodeFeature.Channels);
+    public bool IsServing(ReplicaId peer) => peers.IsReachable(peer) && peers.Features.Has(peer, NodeFeature.Channels);
 
     public async Task<ReplicaReply> ForwardAsync(ReplicaId peer, ForwardCommands request)
     {

@@ -78,8 +78,6 @@ internal sealed class RouterGateway
 
         public ClockOff? ClockFault => node.Context.Clocks.CanCheckExpiry ? null : node.Context.Clocks.Off(node.Context.Settings.Name);
 
-        public bool AllNodesSupport(NodeFeature feature) => node.Peers.Features.AllKnow(feature);
-
         public async ValueTask DelayAsync(int milliseconds) => await LoopAwaiters.CallingLoop.DelayAsync(milliseconds);
 
         public ValueTask<ClientReply> SendAsync(IProtocolMessage request) => gateway.SendAsync(window, request);

@@ -35,9 +35,6 @@ internal sealed class TransactionsHandle : IRestoreTransactions
     /// <summary>Must be used on an event loop.</summary>
     public TransactionEngine Engine { get; }
 
-    /// <inheritdoc/>
-    public bool IsSupported => Engine.IsSupported;
-
     /// <summary>The first event loop, which runs recoveries, sweeps and the work of administrative requests.</summary>
     public EventLoop Loop => Engine.Environment.Cluster.Loop;
 

@@ -29,9 +29,6 @@ internal sealed class LanePeer(RingMember member)
     /// <summary>When the peer's latest message arrived, in monotonic milliseconds.</summary>
     public long ReceivedAt { get; set; }
 
-    /// <summary>True if the peer's release has <see cref="NodeFeature.Gossip"/>. Otherwise it expects regular heartbeats.</summary>
-    public bool SupportsGossip { get; set; }
-
     /// <summary>What this node is waiting for from the peer.</summary>
     public LaneActivity Activity { get; } = new();
 

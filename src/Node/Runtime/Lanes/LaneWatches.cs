@@ -114,7 +114,7 @@ internal sealed class LaneWatches(WatchHandle watches, UnreadResponses unread, l
         {
             // A reply that does not fit into an empty queue never will.
             return outbox.QueuedBytes == 0 && reply is WatchBatch
-                && TrySend(entry, new AnswerTooLarge(body.MaximumBytes, outbox.MessageLimitBytes), outbox);
+                && TrySend(entry, new AnswerTooLarge(body.MaximumBytes, LaneInbox.MaximumMergedBytes), outbox);
         }
 
         entry.IsReplyDue = false;

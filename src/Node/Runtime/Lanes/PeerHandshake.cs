@@ -47,8 +47,7 @@ internal sealed class PeerHandshake(
     /// True if unchanged hellos may pause. An unverified disk needs the peers' welcomes, and so does a clock that appears skewed: the
     /// readings from idle peers may predate an adjustment of all clocks.
     /// </summary>
-    public bool MaySkipHellos =>
-        peer.SupportsGossip && disk.Identity is { IsConfirmed: true, IsVerified: true } && node.Clocks.CanCheckExpiry;
+    public bool MaySkipHellos => disk.Identity is { IsConfirmed: true, IsVerified: true } && node.Clocks.CanCheckExpiry;
 
     /// <summary>True if even an idle lane must send another hello.</summary>
     public bool HasNews =>
@@ -114,9 +113,8 @@ internal sealed class PeerHandshake(
             : _peerDisk.Check(welcome.Self, sender, out _) == LaneVerdict.None;
         if (!isAccepted) return false;
 
-        // The clocks are compared before the lane opens, so no write that needs this peer gets its timestamp from a skewed clock. An
-        // earlier release echoes nothing, and is assumed to respond to the latest hello.
-        node.Clocks.Observe(peer.ReplicaId, welcome.Self.PhysicalMilliseconds, requestedAt: welcome.Echo == 0 ? _sentAt : welcome.Echo);
+        // The clocks are compared before the lane opens, so no write that needs this peer gets its timestamp from a skewed clock.
+        node.Clocks.Observe(peer.ReplicaId, welcome.Self.PhysicalMilliseconds, requestedAt: welcome.Echo);
         if (outbox.IsOpen) RecordHello(welcome.Self);
         return !outbox.IsOpen;
     }
@@ -160,7 +158,7 @@ internal sealed class PeerHandshake(
     {
         var progress = disk.Progress;
         if (_reported.SequenceEqual(progress)) return false;
-        if (node.Ring is not { } ring || !GatedFeature.DiskWatchers.IsEnabledIn(ring.Document)) return true;
+        if (node.Ring is not { } ring) return true;
         return disk.Identity.IsWatcher(peer.ReplicaId)
             || !_reported.Select(store => store.Store).SequenceEqual(progress.Select(store => store.Store))
             || Monotonic.Milliseconds(node.Time) - _sentAt >= ring.Members.Count() * RareProgressMillisecondsPerMember;

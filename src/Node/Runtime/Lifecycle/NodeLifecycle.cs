@@ -9,7 +9,7 @@ internal enum NodePhase
     /// <summary>The node is not yet listening for other nodes.</summary>
     Starting,
 
-    /// <summary>The node is waiting for the first ring to form, or to be admitted to an existing ring.</summary>
+    /// <summary>The node is waiting for the first ring to form, to be admitted to a ring, or for an <see cref="UpgradeHold"/>.</summary>
     Forming,
 
     /// <summary>The node has a ring, but peers have not yet confirmed that its disk is current (<see cref="IdentityCheck"/>).</summary>
@@ -63,7 +63,7 @@ internal sealed class NodeLifecycle
     /// <summary>Describes what a node without a ring is waiting for.</summary>
     public string WaitingFor
     {
-        get => _waitingFor;
+        get => _context.Hold.Ring is { } held ? _context.Hold.WaitingFor(held) : _waitingFor;
         set => _waitingFor = value;
     }
 
@@ -141,6 +141,7 @@ internal sealed class NodeLifecycle
     /// <summary>Switches to a committed ring. The caller must have passed it to <see cref="RingStorage.TrySave"/> first.</summary>
     public void Use(Ring ring)
     {
+        Invariant.Assert(!UpgradeHold.Applies(ring.Document));
         // Update the clocks and peers before publishing the ring, because a thread that sees the ring may look up its members in them.
         var before = _context.Ring;
         List<ReplicaId> others = [.. ring.Members.Select(member => member.ReplicaId).Where(member => member != _context.Self)];
@@ -152,11 +153,21 @@ internal sealed class NodeLifecycle
         _token.Use(ring.Document.Access);
         LeaveDrain.Use(ring);
         _context.Ring = ring;
+        _context.Hold.Ring = null;
         if (before is not null) _context.Events.Add(before, ring);
         else WarmUp = Task.Run(() => CoordinatorWarmUp.Run(ring, RequestSettings.Of(_context.Settings, _disk.Memory, 1), _context.Time));
         var local = others.Where(member => ring.DataCenterOf(member) == ring.DataCenterOf(_context.Self));
         _disk.Identity.Use(others, ring.DataCenters.Length > 1 ? local : null, new DiskWatchers(ring, _context.Self));
         ServeIfConfirmed();
+    }
+
+    /// <summary>Like <see cref="Use"/>, for a ring that is too old to be served. Its administrators can still log in.</summary>
+    public void Hold(Ring ring)
+    {
+        Invariant.Assert(_context.Ring is null);
+        _context.Access.Use(ring.Document.Access);
+        _token.Use(ring.Document.Access);
+        _context.Hold.Ring = ring;
     }
 
     /// <summary>

@@ -154,8 +154,11 @@ internal sealed class NodeParts : IAsyncDisposable, IDisposable
             // Read the vote now, so that a corrupt one fails startup instead of crashing an actor later.
             _ = directory.ReadVote();
             node.GeneratedToken.Use(ring?.Access);
-            if (ring is not null && StoredRing(ring, directory, settings) is var stored && disk.Ring.Outdated is null)
-                node.Lifecycle.Use(stored);
+            if (ring is null) return node;
+            var stored = StoredRing(ring, directory, settings);
+            if (disk.Ring.Outdated is not null) return node;
+            if (UpgradeHold.Applies(ring)) node.Lifecycle.Hold(stored);
+            else node.Lifecycle.Use(stored);
             return node;
         }
         catch (Exception e) when (e is IOException or StorageException or InvalidDataException or NodeStartException)

@@ -25,7 +25,7 @@ internal sealed class NodeExportSource(
 
     public bool IsReachable(ReplicaId replica) => parts.Peers.IsReachable(replica);
 
-    public bool Supports(ReplicaId replica, NodeFeature feature) => parts.Peers.Features.Knows(replica, feature);
+    public bool Has(ReplicaId replica, NodeFeature feature) => parts.Peers.Features.Has(replica, feature);
 
     public IAsyncEnumerable<ReplicaRows> ReadAsync(ReplicaId source, RowStreamRequest request, CancellationToken cancellation)
     {

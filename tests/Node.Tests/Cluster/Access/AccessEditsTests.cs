@@ -34,19 +34,15 @@ public sealed class AccessEditsTests
     }
 
     [Fact]
-    public void Ring_should_require_the_rotation_feature_only_while_a_user_has_two_passwords()
+    public void User_should_have_at_most_two_passwords()
     {
         var next = Passwords.HashLike("next password", TestPolicy.Enforced.Require("app").Password);
         var rotating = TestPolicy.Enforced.WithRotatedPassword("app", next);
         var ring = AccessEdits.Apply(Initial, rotating)!;
 
-        Assert.Contains(NodeFeature.PasswordRotation, ring.Features);
         Assert.Null(AccessEdits.Apply(ring, rotating.WithRotatedPassword("app", next)));
         Assert.Throws<RingChangeException>(() => rotating.WithRotatedPassword("app", Passwords.HashLike("third password", next)));
         Assert.Throws<RingChangeException>(() => TestPolicy.Enforced.WithRotatedPassword("root", next));
-        Assert.All(
-            [rotating.WithoutOldPassword("app"), rotating.WithPassword("app", next), rotating.WithoutUser("app")],
-            finished => Assert.Equal(AccessEdits.Apply(Initial, finished)!.Features.ToArray(), AccessEdits.Apply(ring, finished)!.Features));
     }
 
     [Fact]
@@ -68,7 +64,7 @@ public sealed class AccessEditsTests
         var moving = RingChange.Apply(ring, [new LeaveEdit("n4")]);
         RingDocument[] later =
         [
-            moving, RingChange.Cancelled(moving), RingRecovery.AfterLoss(moving, ["n1", "n2"]), RingRecovery.AfterRestore(ring, true),
+            moving, RingChange.Cancelled(moving), RingRecovery.AfterLoss(moving, ["n1", "n2"]), RingRecovery.AfterRestore(ring),
             RingChange.Apply(ring, [new PartitionsEdit(32), new ReplicasEdit(2), new RuleEdit([1], ConflictPolicy.Strong)]),
         ];
         Assert.All(later, next => Assert.Equal(
@@ -76,13 +72,12 @@ public sealed class AccessEditsTests
     }
 
     [Fact]
-    public void Change_should_require_the_feature_and_leave_moves_alone()
+    public void Change_should_leave_moves_alone()
     {
         var moving = RingChange.Apply(Initial, [new LeaveEdit("n4")]);
         var next = AccessEdits.Apply(moving, TestPolicy.Enforced)!;
 
         Assert.Equal((moving.Epoch + 1, moving.Partitions), (next.Epoch, next.Partitions));
-        Assert.Contains(NodeFeature.AccessControl, next.Features);
         Assert.Null(AccessEdits.Apply(next, TestPolicy.Enforced));
         Assert.Null(AccessEdits.Apply(Initial, AccessPolicy.Empty));
     }

@@ -8,7 +8,6 @@ public sealed class CertificateRevocationTests
     private const long Noon = 1_800_000_000_000;
 
     private static readonly RingDocument Finalized = Rings.Of(new ReplicaId(1), new ReplicaId(2), new ReplicaId(3)) with { Access = Enforced };
-    private static readonly RingDocument Upgraded = Rings.Before(GatedFeature.CertificateRevocation.Level, Finalized);
 
     [Fact]
     public void Stored_format_should_not_change()
@@ -23,11 +22,10 @@ public sealed class CertificateRevocationTests
     }
 
     [Fact]
-    public void Removal_should_store_a_revocation_only_in_a_finalized_ring()
+    public void Removal_should_store_a_revocation()
     {
         var removed = Enforced.WithoutUserAndCertificates("app", At(Noon));
 
-        Assert.True(AccessEdits.Apply(Upgraded, removed)!.Access.Revocations.IsEmpty);
         var ring = RingCodec.Decode(RingCodec.Encode(AccessEdits.Apply(Finalized, removed)!));
         Assert.Equal(Noon, ring.Access.User("app").Revocations.Of("app"));
         Assert.Null(AccessEdits.Apply(ring, ring.Access.WithoutUserAndCertificates("app", At(Noon + 1))));
@@ -51,16 +49,12 @@ public sealed class CertificateRevocationTests
     }
 
     [Fact]
-    public void Restore_should_bring_revocations_or_be_rejected()
+    public void Restore_should_bring_revocations()
     {
         var access = Enforced.WithoutCertificates("root", At(Noon)).WithoutUserAndCertificates("app", At(Noon));
         var request = TestRestores.Request(TestRestores.Ring() with { Access = access });
         var target = TestRestores.Ring() with { Access = AccessPolicy.Empty.User("root").WithMode(AccessMode.Enforced) };
-        var upgraded = Rings.Before(GatedFeature.CertificateRevocation.Level, target);
 
-        var refusal = Assert.Throws<RingChangeException>(() => RestoreRing.Of(upgraded, request, At(Noon), minimumToken: 1));
-
-        Assert.Contains("akkakv cluster finalize", refusal.Message, StringComparison.Ordinal);
         var restored = RestoreUsers.Of(RestoreRing.Of(target, request, At(Noon), minimumToken: 1), request);
         Assert.Equal((Noon, 0), (restored.Revocations.Of("app"), restored.Revocations.Of("root")));
     }

@@ -8,12 +8,11 @@ public sealed class SpareScheduleTests
     private static readonly NodeAddress Seed = new("seed", 1);
 
     [Theory]
-    [InlineData(3, true, 1)]
-    [InlineData(100, true, 1)]
-    [InlineData(100, false, 10)]
-    public void Every_member_should_know_a_spare_for_as_long_as_it_waits(int members, bool isFinalized, int remindersPerTick)
+    [InlineData(3)]
+    [InlineData(100)]
+    public void Every_member_should_know_a_spare_for_as_long_as_it_waits(int members)
     {
-        var ring = isFinalized ? Rings.Large(members) : Rings.Large(members) with { Features = [] };
+        var ring = Rings.Large(members);
         var time = new FakeTimeProvider();
         var views = ring.Members.ToDictionary(NodeAddress.InRing, _ => new WaitingNodes(time));
         foreach (var view in views.Values) view.Use(ring);
@@ -27,7 +26,7 @@ public sealed class SpareScheduleTests
             foreach (var member in contacts.Told) views[member].Note(Rings.CardOf(999));
             time.Advance(TimeSpan.FromMilliseconds(SpareSchedule.TickMilliseconds));
             if (tick < 4) continue;
-            Assert.Equal(remindersPerTick, contacts.Told.Count);
+            Assert.Single(contacts.Told);
             Assert.All(views.Values, view => Assert.Single(view.Outside(null)));
         }
 

@@ -9,30 +9,30 @@ public sealed class FinalizationTests
 {
     private static readonly ReplicaId Second = new(2);
     private static readonly ReplicaId Third = new(3);
-    private static readonly RingDocument Upgraded = Rings.Of(new ReplicaId(1), Second, Third) with { Features = [] };
-    private static readonly Finalization Ready = new((_, _) => true, _ => true);
+    private static readonly RingDocument Upgraded = Rings.Before(ClusterVersions.Current, Rings.Of(new ReplicaId(1), Second, Third));
+    private static readonly Finalization Ready = new(ClusterVersions.Current, _ => ClusterVersions.Current);
 
     [Fact]
-    public void Finalization_should_enable_every_waiting_feature_and_be_idempotent()
+    public void Finalization_should_open_every_gate_and_be_idempotent()
     {
         var before = Ready.Describe(Upgraded);
         Assert.False(before.Finalized);
-        Assert.Equal(GatedFeature.All.Select(feature => feature.Name).Distinct(), before.Waiting.Select(feature => feature.Name));
-        Assert.All(GatedFeature.All, feature => Assert.False(feature.IsEnabledIn(Upgraded) || before.Enables(feature)));
+        Assert.Equal(VersionGate.All.Select(gate => gate.Name).Distinct(), before.Waiting.Select(feature => feature.Name));
+        Assert.All(VersionGate.All, gate => Assert.False(gate.IsOpenIn(Upgraded)));
 
         var ring = Ready.Apply(Upgraded)!;
 
         var after = Ready.Describe(ring);
         Assert.Equal((Upgraded.Epoch + 1, true, after.Version), (ring.Epoch, after.Finalized, after.FinalizedVersion));
         Assert.Empty(after.Waiting);
-        Assert.All(GatedFeature.All, feature => Assert.True(feature.IsEnabledIn(ring) && after.Enables(feature)));
-        Assert.Null(new Finalization((_, _) => true, _ => false).Apply(ring));
+        Assert.All(VersionGate.All, gate => Assert.True(gate.IsOpenIn(ring)));
+        Assert.Null(new Finalization(ClusterVersions.Current, _ => null).Apply(ring));
     }
 
     [Fact]
     public void Finalization_should_name_the_members_that_are_older_or_unreachable()
     {
-        var finalization = new Finalization((member, _) => member != Second, member => member != Third);
+        var finalization = With(second: ClusterVersions.Minimum, third: null);
 
         var refusal = Assert.Throws<RingChangeException>(() => finalization.Apply(Upgraded));
 
@@ -41,18 +41,26 @@ public sealed class FinalizationTests
     }
 
     [Fact]
-    public void First_ring_should_be_finalized_only_if_all_founders_run_this_release()
+    public void Finalization_should_leave_out_only_a_silent_minority()
     {
-        Assert.Equal(UpgradeLevel.Latest, UpgradeLevel.Of(Finalization.OfFirstRing(Upgraded, (_, _) => true)));
-        Assert.Empty(Finalization.OfFirstRing(Upgraded, (member, _) => member != Third).Features);
+        Assert.NotNull(With(second: ClusterVersions.Current, third: null, without: "n3").Apply(Upgraded));
+
+        Assert.Contains("n3 runs an earlier release", RefusalOf(With(ClusterVersions.Current, ClusterVersions.Minimum, "n3")));
+        Assert.Contains("only 1 of the 3 members are up", RefusalOf(With(second: null, third: null, "n2", "n3")));
+        Assert.Contains("'n4', which is not a member", RefusalOf(With(ClusterVersions.Current, third: null, "n3", "n4")));
+
+        static string RefusalOf(Finalization finalization) => Assert.Throws<RingChangeException>(() => finalization.Apply(Upgraded)).Message;
     }
 
     [Fact]
-    public void Ring_of_a_later_level_should_stop_this_release()
+    public void First_ring_should_have_the_version_of_its_oldest_founder_but_at_least_the_minimum()
     {
-        var later = Upgraded.Needing(UpgradeLevel.Latest.Feature + 1);
+        Assert.Equal(ClusterVersions.Current, VersionWith(ClusterVersions.Current));
+        Assert.Equal(ClusterVersions.Minimum, VersionWith(ClusterVersions.Minimum));
+        Assert.Equal(ClusterVersions.Minimum, VersionWith(ClusterVersion.None));
 
-        Assert.Contains("finalized for a later version", NodeFeatures.Obstacle(later), StringComparison.Ordinal);
+        static ClusterVersion VersionWith(ClusterVersion third) =>
+            Finalization.OfFirstRing(Upgraded with { Features = [] }, member => member == Third ? third : ClusterVersions.Current).Version;
     }
 
     [Fact]
@@ -67,7 +75,8 @@ public sealed class FinalizationTests
     [Fact]
     public async Task Cluster_should_be_finalized_only_while_all_members_are_up()
     {
-        await using var cluster = await TestCluster.StartAsync(hocon: "akkakv.cluster.start-finalized = off");
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.UndoFinalizationAsync();
         Assert.NotEqual(0, (await UpgradeAsync(cluster[0])).GetProperty("waiting").GetArrayLength());
 
         await cluster[2].StopAsync();
@@ -84,6 +93,12 @@ public sealed class FinalizationTests
             await Eventually.HoldsAsync(async () => (await UpgradeAsync(node)).GetProperty("finalized").GetBoolean(), $"{node.Name} knows it");
         Assert.Contains(cluster[0].Running.Parts.Context.Events.Latest, happened => happened.Kind == "upgrade-finalized");
     }
+
+    private static Finalization With(ClusterVersion? second, ClusterVersion? third, params string[] without) =>
+        new(ClusterVersions.Current, member => member == Second ? second : member == Third ? third : ClusterVersions.Current)
+        {
+            Without = without,
+        };
 
     private static async Task<JsonElement> UpgradeAsync(TestNode node) => (await TestCluster.StatusAsync(node)).GetProperty("upgrade");
 }

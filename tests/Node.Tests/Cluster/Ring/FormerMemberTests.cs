@@ -27,7 +27,6 @@ public sealed class FormerMemberTests
         Assert.Null(member.Parts.Peers.Progress.Of(former));
         var ring = member.Parts.Context.Ring!;
         Assert.True(Pruning.IsFormerMember(ring, former));
-        Assert.False(Pruning.IsFormerMember(new Ring(Rings.Before(GatedFeature.FormerMemberPruning.Level, ring.Document)), former));
 
         // A lane addresses its peer by a resolved path, as here.
         var other = (ExtendedActorSystem)cluster[1].Running.ActorSystem;

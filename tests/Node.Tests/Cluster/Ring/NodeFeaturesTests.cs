@@ -5,61 +5,52 @@ namespace AkkaKv.Node.Tests;
 
 public sealed class NodeFeaturesTests : IDisposable
 {
-    private const NodeFeature Feature = NodeFeature.WantedReplicas;
+    private const NodeFeature Feature = NodeFeature.ProtectedAkkaPort;
 
     private readonly LoneNode _node = new();
 
     private NodeFeatures Features => _node.Parts.Peers.Features;
 
-    private RingDocument Wished => _node.Document.Needing(Feature);
-
     [Fact]
-    public void Change_should_wait_until_every_member_reports_the_feature()
+    public void Members_should_count_with_the_features_that_they_last_reported()
     {
-        Assert.False(Features.AllKnow(Feature));
-        var refused = Assert.Throws<RingChangeException>(() => Features.Check(_node.Document, Wished));
-        Assert.Contains("n2, n3", refused.Message, StringComparison.Ordinal);
-        Assert.Contains("Upgrade them", refused.Message, StringComparison.Ordinal);
-
         Said(LoneNode.Second, 1, Feature);
         Said(LoneNode.Third, 1);
-        Assert.Contains("for it: n3.", Assert.Throws<RingChangeException>(() => Features.Check(_node.Document, Wished)).Message, StringComparison.Ordinal);
+        Assert.False(Features.AllHave(Feature));
 
-        // No lane is open. The member's last reported features still count while it is down.
+        // No lane is open.
         Said(LoneNode.Third, 2, Feature);
-        Assert.True(Features.AllKnow(Feature));
-        Features.Check(_node.Document, Wished);
+        Assert.True(Features.AllHave(Feature));
 
         Said(LoneNode.Second, 2);
-        Assert.False(Features.AllKnow(Feature));
+        Assert.False(Features.AllHave(Feature));
     }
 
     [Fact]
-    public void Ring_that_needs_a_feature_should_allow_changes_but_reject_nodes_without_it()
+    public void Node_should_join_only_a_ring_whose_version_it_has()
     {
-        var next = Wished with { Epoch = 2 };
-        Features.Check(next, next with { Epoch = 3 });
+        var previous = Rings.Before(ClusterVersions.Current, _node.Document);
+        Features.Note(Hello(new ReplicaId(4), 1) with { Features = [.. ClusterVersions.FeaturesOf(ClusterVersions.Minimum)] });
 
-        var card = Rings.CardOf(4);
-        var joined = RingChange.Apply(next, [new JoinEdit(card)]);
-        Assert.Contains(
-            "for it: n4.", Assert.Throws<RingChangeException>(() => Features.Check(next, joined)).Message, StringComparison.Ordinal);
-        Features.Note(new LaneHello(Guid.Empty, new ReplicaId(4), "n4", 0, 0, 1) { Features = [Feature, .. Rings.Levels] });
-        Features.Check(next, joined);
+        Assert.Null(ObstacleToJoin(previous));
+        Assert.Contains("reported it: n4. Upgrade them", ObstacleToJoin(_node.Document), StringComparison.Ordinal);
+
+        Features.Note(Hello(new ReplicaId(4), 1));
+        Assert.Null(ObstacleToJoin(_node.Document));
+
+        string? ObstacleToJoin(RingDocument ring) => Features.ObstacleTo(ring, RingChange.Apply(ring, [new JoinEdit(Rings.CardOf(4))]));
     }
 
     [Fact]
-    public void Disabled_transactions_should_be_withheld_only_until_the_ring_requires_them()
+    public void Hellos_should_list_everything_that_the_previous_release_expects()
     {
-        using var node = new LoneNode("akkakv.transactions = off");
-        var (features, required) = (node.Parts.Peers.Features, node.Document.Needing(NodeFeature.Transactions));
-        Assert.Contains(NodeFeature.Transactions, Features.Reported);
-        Assert.DoesNotContain(NodeFeature.Transactions, features.Reported);
-        Assert.Contains("n1", features.ObstacleTo(node.Document, required), StringComparison.Ordinal);
+        Assert.Equal(
+            "1 2 3 4 5 6 7 8 9 10 11 12 13 15 17 18 20 21 25 26 30 31 32 33 34 36 44 46 47 49 50 51 100 101 102 103",
+            NumbersOf(ClusterVersions.NodeHello));
+        Assert.Equal("4 49", NumbersOf(ClusterVersions.ClientHello));
+        Assert.Equal("13 100 101 102 103", NumbersOf(ClusterVersions.ClientWelcome));
 
-        features.Use(required);
-        Assert.Null(features.RefusalOf(Hello(LoneNode.Second, 1, [.. features.Reported])));
-        Assert.Contains("Transactions", features.RefusalOf(Hello(LoneNode.Second, 1)), StringComparison.Ordinal);
+        static string NumbersOf(IEnumerable<NodeFeature> features) => string.Join(' ', features.Select(feature => (int)feature));
     }
 
     [Fact]
@@ -73,13 +64,15 @@ public sealed class NodeFeaturesTests : IDisposable
         Assert.Contains(Feature, new PeerProgressFile(files, "/data", _node.Time).Of(LoneNode.Second)!.Features);
     }
 
-    [Fact]
-    public void Ring_of_a_later_release_should_stop_the_node()
+    [Theory]
+    [InlineData(53)]
+    [InlineData((int)ClusterVersions.Current + 1)]
+    public void Ring_of_a_later_release_should_stop_the_node(int feature)
     {
-        var later = _node.Document.Needing((NodeFeature)1000);
+        var later = _node.Document.Needing((NodeFeature)feature);
         Assert.Contains("Upgrade this node", NodeFeatures.Obstacle(later), StringComparison.Ordinal);
-        Assert.Contains("requires the feature 1000", Assert.Throws<InvalidDataException>(() => new Ring(later)).Message, StringComparison.Ordinal);
-        Assert.Null(NodeFeatures.Obstacle(Wished));
+        Assert.Contains("cannot be rolled back", Assert.Throws<InvalidDataException>(() => new Ring(later)).Message, StringComparison.Ordinal);
+        Assert.Null(NodeFeatures.Obstacle(_node.Document.Needing(PreviousRelease.UnevenOwners)));
     }
 
     [Fact]

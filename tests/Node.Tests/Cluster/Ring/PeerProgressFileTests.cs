@@ -106,18 +106,6 @@ public sealed class PeerProgressFileTests
     }
 
     [Fact]
-    public void Peer_of_an_older_release_should_be_judged_by_its_starts_alone()
-    {
-        var peerProgress = Progress();
-        peerProgress.Note(Hello(starts: 3, process: 7, (11, 500)));
-        var old = new LaneHello(Guid.Empty, LoneNode.Second, "n2", 1, 1, 4);
-        Assert.Equal(LaneVerdict.None, peerProgress.Judge(old, out _));
-        peerProgress.Note(old);
-        Assert.Equal(LaneVerdict.Outdated, peerProgress.Judge(Hello(starts: 5, process: 9, (11, 499)), out _));
-        Assert.Equal(LaneVerdict.Outdated, peerProgress.Judge(old with { Starts = 3 }, out _));
-    }
-
-    [Fact]
     public void New_generation_of_the_ring_should_void_what_was_seen_before_it()
     {
         var peerProgress = Progress();

@@ -11,10 +11,9 @@ public sealed class NodeLoadTests
         """;
 
     [Fact]
-    public void Fields_that_an_older_release_omits_should_be_unknown()
+    public void Fields_that_a_report_omits_should_be_unknown()
     {
         var expected = new NodeLoad("n1", 100, TimeSpan.FromMilliseconds(5), 15, 85);
-        Assert.Equal(expected, NodeLoad.Of("n1", new LoadReport(1, 100, 5000, 15, 85)));
         Assert.Equal(expected, Read(Released));
         Assert.Equal(
             expected with { CpuUtilization = 0.75, CpuCount = 4, LoopUtilization = 0.5 },

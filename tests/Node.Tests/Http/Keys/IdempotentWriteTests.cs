@@ -191,17 +191,6 @@ public sealed class IdempotentWriteTests(IdempotentWriteTests.StrongCluster fixt
     }
 
     [Fact]
-    public async Task Header_should_be_rejected_while_a_node_of_an_earlier_release_could_ignore_it()
-    {
-        await using var cluster = await OneNode.StartAsync("""akkakv.cluster { start-finalized = off, consistency.strong = ["s/"] }""");
-
-        AssertRejected(await cluster.Http.PutAsync($"/kv/{_key}", "1", Once), GatedFeature.IdempotencyKeys.Refusal);
-
-        Assert.Equal(HttpStatusCode.OK, (await cluster.Http.PostAsync("/cluster/finalize", "")).Status);
-        Assert.Equal(HttpStatusCode.NoContent, (await cluster.Http.PutAsync($"/kv/{_key}", "1", Once)).Status);
-    }
-
-    [Fact]
     public async Task Header_should_work_in_a_cluster_without_a_strong_rule()
     {
         await using var cluster = await OneNode.StartAsync("""akkakv.cluster.declarations = ["rule lock/ ordinary", "rule counter/ ordinary"]""");

@@ -122,21 +122,4 @@ public sealed class UpdateEndpointTests
 
         Assert.IsType<NotFound>(await client.SendAsync(new Get("shared/n")));
     }
-
-    [Fact]
-    public async Task Update_should_wait_until_the_upgrade_is_finalized()
-    {
-        await using var cluster = await OneNode.StartAsync(Settings + "\nakkakv.cluster.start-finalized = off");
-
-        foreach (var key in new[] { "plain/n", "strong/n" })
-        {
-            var refused = await cluster.Http.PostAsync($"/kv:update?key={key}", AddOne);
-            Assert.Equal((HttpStatusCode.BadRequest, GatedFeature.MergeableValues.Refusal), (refused.Status, refused.Message));
-        }
-
-        Assert.Equal(HttpStatusCode.OK, (await cluster.Http.PostAsync("/cluster/finalize", "")).Status);
-        await Eventually.HoldsAsync(
-            () => GatedFeature.MergeableValues.IsEnabledIn(cluster[0].Running.Parts.Context.Ring!.Document), "the node uses the finalized ring");
-        Assert.Equal("1", (await cluster.Http.PostAsync("/kv:update?key=plain/n", AddOne)).Text);
-    }
 }

@@ -64,9 +64,6 @@ internal sealed class FakeExportSource : IExportSource
 
     public bool HasTrees { get; set; } = true;
 
-    /// <summary>True if streams ignore the requested tokens and runs.</summary>
-    public bool IsEarlierRelease { get; set; }
-
     /// <summary>The result of a linearizable read; null if none is expected.</summary>
     public Register? Chosen { get; set; }
 
@@ -82,7 +79,7 @@ internal sealed class FakeExportSource : IExportSource
 
     private static ReplicaRefusal UnverifiedDisk => new(RefusalReason.Unconfirmed, "unverified");
 
-    public bool Supports(ReplicaId replica, NodeFeature feature) => feature == NodeFeature.PartitionSurveys && !IsEarlierRelease;
+    public bool Has(ReplicaId replica, NodeFeature feature) => false;
 
     public byte[]? RecordOf(ReplicaId member, string key) => _rows[member].GetValueOrDefault(RowKey.Of(Encoding.UTF8.GetBytes(key)));
 
@@ -124,9 +121,9 @@ internal sealed class FakeExportSource : IExportSource
         if (request is { FenceEpoch: not null, AcceptsUnverified: false } && Unverified.Contains(source))
             throw new RefusalException(UnverifiedDisk);
         var rows = request.Filter == RowFilter.None ? [] : Scan(source, request.Bounds.From, request.Bounds.Until);
-        if (!IsEarlierRelease && request.NewestRuns is { } runs) rows = Newest(source, runs);
-        if (!IsEarlierRelease && request.WantsLastChanges) rows = [.. request.Tokens.SelectMany(range => LastChangesOf(source, range))];
-        if (!IsEarlierRelease) rows.RemoveAll(row => !request.Tokens.Any(range => range.Contains(RowKey.TokenOf(row.RowKey.Span))));
+        if (request.NewestRuns is { } runs) rows = Newest(source, runs);
+        if (request.WantsLastChanges) rows = [.. request.Tokens.SelectMany(range => LastChangesOf(source, range))];
+        rows.RemoveAll(row => !request.Tokens.Any(range => range.Contains(RowKey.TokenOf(row.RowKey.Span))));
         foreach (var frame in rows.Chunk(3))
         {
             StreamedRows += frame.Length;

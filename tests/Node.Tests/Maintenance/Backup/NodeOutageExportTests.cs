@@ -45,16 +45,6 @@ public sealed class NodeOutageExportTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Members_of_an_earlier_release_should_be_scanned_for_each_range()
-    {
-        var cluster = NewCluster();
-        cluster.IsEarlierRelease = true;
-        cluster.Store("sloppy", Value, [.. FallbacksOf(cluster, "sloppy").Take(2)]);
-
-        Assert.Equal(["sloppy"], (await ExportAsync(cluster, new RangeExport(cluster), "first")).Keys);
-    }
-
-    [Fact]
     public async Task Rack_that_is_lost_during_a_backup_should_leave_it_complete_and_make_the_next_one_partial()
     {
         var cluster = NewCluster();

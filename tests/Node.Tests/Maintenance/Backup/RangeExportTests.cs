@@ -340,7 +340,7 @@ public sealed class RangeExportTests
                 cluster.Flush(random.Next(8) / 6);
             }
 
-            (cluster.Self, cluster.HasTrees, cluster.IsEarlierRelease) = (random.Next(2) == 0 ? B : E, random.Next(8) > 0, random.Next(8) == 0);
+            (cluster.Self, cluster.HasTrees) = (random.Next(2) == 0 ? B : E, random.Next(8) > 0);
             cluster.Down.Clear();
             if (random.Next(4) == 0) cluster.Down.Add(random.Next(2) == 0 ? A : C);
             var limitBytes = random.Next(2) == 0 ? random.Next(1, 3_000) : ExportedRange.LimitBytes;

@@ -15,8 +15,8 @@ public sealed class StreamClusterTests
     public async Task Node_should_join_over_tls_streams_or_without_lane_connections(bool usesTls)
     {
         using var authority = new TestAuthority();
-        await using var cluster = new TestCluster(
-            4, "akkakv.cluster { partitions = 16, auto-commit = on }\n" + (usesTls ? authority.Hocon("n") : "akkakv.lanes.connections = off"));
+        var transport = usesTls ? authority.Hocon("n") : $"akkakv.lanes.public-port = {LoopbackPorts.Reserve()}";
+        await using var cluster = new TestCluster(4, "akkakv.cluster { partitions = 16, auto-commit = on }\n" + transport);
         await Task.WhenAll(cluster.Nodes.Take(3).Select(node => node.StartAndServeAsync()));
         await using (var client = AkkaKvClient.Connect(
             [$"127.0.0.1:{cluster[0].Port}"], new AkkaKvClientOptions { Timeout = Eventually.Limit, Tls = usesTls ? authority.Peer("client") : null }))

@@ -1,5 +1,3 @@
-using AkkaKv.Protocol;
-
 namespace AkkaKv.Node.Tests;
 
 public sealed class PurgeBlockersTests : IDisposable
@@ -9,9 +7,9 @@ public sealed class PurgeBlockersTests : IDisposable
     public void Dispose() => _node.Dispose();
 
     [Fact]
-    public void Unreachable_members_and_older_releases_should_block_purges_before_finalization()
+    public void Unreachable_owners_and_an_unconfirmed_clock_should_block_purges()
     {
-        var ring = new Ring(Rings.Before(NodeFeature.Version030, _node.Document));
+        var ring = _node.Ring;
         _node.Parts.Lifecycle.Use(ring);
         Assert.Equal("n2 and n3 are unreachable", _node.Parts.Reclaim.Blockers.Current(ring));
 
@@ -19,10 +17,6 @@ public sealed class PurgeBlockersTests : IDisposable
         Assert.Equal("n3 is unreachable", _node.Parts.Reclaim.Blockers.Current(ring));
 
         _node.Reaches(LoneNode.Third);
-        Assert.Equal("n2 and n3 run an older release", _node.Parts.Reclaim.Blockers.Current(ring));
-
-        foreach (var member in new[] { LoneNode.Second, LoneNode.Third })
-            _node.Parts.Peers.Features.Note(new LaneHello(_node.Document.ClusterId, member, "", 1, 1, 1) { Features = [NodeFeature.Reclaim] });
         Assert.Contains("clock on n1", _node.Parts.Reclaim.Blockers.Current(ring), StringComparison.Ordinal);
 
         _node.Parts.Context.Clocks.Observe(LoneNode.Second, _node.Parts.Context.Clocks.PhysicalMilliseconds);

@@ -12,17 +12,13 @@ internal sealed class MemoryPages(int pageBytes) : IPageSource
 
     public int PageBytes => pageBytes;
 
-    public bool MayBuffer { get; set; } = true;
-
     /// <summary>True to load pages during an operation, as a large transaction does.</summary>
     public bool Waits { get; set; }
 
-    public TreePolicy Policy => new(pageBytes) { MayBuffer = MayBuffer };
+    public TreePolicy Policy => new(pageBytes);
 
     /// <summary>The size of all page writes so far.</summary>
     public long WrittenBytes { get; private set; }
-
-    public bool CanWrite => true;
 
     /// <summary>The number of pages that have been loaded or written since the last <see cref="Evict"/>.</summary>
     public int UsedCount => _loaded.Count;

@@ -76,8 +76,6 @@ public sealed class BatchLimitTests : IClusterClient, IDisposable
 
     public void Dispose() => _loop.Dispose();
 
-    bool IClusterClient.AllNodesSupport(NodeFeature feature) => true;
-
     async ValueTask IClusterClient.DelayAsync(int milliseconds) => await _loop.DelayAsync(milliseconds);
 
     async ValueTask<ClientReply> IClusterClient.SendAsync(IProtocolMessage request)

@@ -97,8 +97,6 @@ public sealed class FlushTests : IClusterClient, IRedisConnection, IDisposable
 
     ValueTask IClusterClient.DelayAsync(int milliseconds) => throw new NotSupportedException();
 
-    bool IClusterClient.AllNodesSupport(NodeFeature feature) => true;
-
     RequestFailure? IRedisConnection.CheckKey(ReadOnlySpan<byte> key, AccessRight right) => null;
 
     RequestFailure? IRedisConnection.Check(IProtocolMessage request) => null;

@@ -107,10 +107,8 @@ public sealed class GoldenDirectoryTests
                 await CheckCollectionsAsync(node, "small", 1);
                 await CheckCollectionsAsync(node, "paged", 800);
                 await CheckTransferAsync(kv);
-                Assert.Null(UpgradeLevel.Of(node.Running.Parts.Context.Ring!.Document));
                 break;
             case "eefd9e50":
-                Assert.Equal("0.3.0", UpgradeLevel.Of(node.Running.Parts.Context.Ring!.Document)?.Version);
                 await CheckHeldJournalAsync(kv, port);
                 break;
             case "414b4482":
@@ -129,11 +127,9 @@ public sealed class GoldenDirectoryTests
                 Assert.Equal(new RateLimit(500, 1 << 20), node.Running.Parts.Context.Access.Policy!.Require("app").Limit);
                 break;
             case "5ec2adf9":
-                Assert.Equal("0.3.0", UpgradeLevel.Of(node.Running.Parts.Context.Ring!.Document)?.Version);
                 await CheckDataOfVersion030Async(kv, node);
                 break;
             case "d7a0e4b5":
-                Assert.Equal("0.4.0", UpgradeLevel.Of(node.Running.Parts.Context.Ring!.Document)?.Version);
                 await CheckPatchedSiblingsAsync(kv);
                 var listed = Assert.IsType<KeyPage>(await kv.SendAsync(new ListKeys())).Rows.Select(row => Encoding.UTF8.GetString(row.Key.Span));
                 // The keys "expired", "session/1" and "session/3" have expired.
@@ -146,7 +142,6 @@ public sealed class GoldenDirectoryTests
                 CheckNodeLimitsAndBackupMarks(node);
                 break;
             case "5b5f64d9":
-                Assert.Equal("0.4.0", UpgradeLevel.Of(node.Running.Parts.Context.Ring!.Document)?.Version);
                 CheckNodeLimitsAndBackupMarks(node);
                 await CheckPatchedSiblingsAsync(kv);
                 await CheckDigestsAsync(kv, node);
@@ -160,7 +155,6 @@ public sealed class GoldenDirectoryTests
                 Assert.Equal(["new"], (await kv.GetEntryAsync<string>("recreated")).Siblings);
                 break;
             case "4492c05b":
-                Assert.Equal("0.5.0", UpgradeLevel.Of(node.Running.Parts.Context.Ring!.Document)?.Version);
                 await CheckMergeableValuesAsync(node);
                 break;
             case "33b778c4":
@@ -186,7 +180,7 @@ public sealed class GoldenDirectoryTests
                 await CheckDataOfVersion050Async(kv, node);
                 break;
             case "cdd38ecf":
-                Assert.Equal("0.6.0", UpgradeLevel.Of(node.Running.Parts.Context.Ring!.Document)?.Version);
+                Assert.Equal(ClusterVersion.Version060, node.Running.Parts.Context.Ring!.Document.Version);
                 await CheckMergeableHistoryAsync(node, "flushed");
                 await CheckMergeableHistoryAsync(node, "logged");
                 break;
@@ -228,7 +222,6 @@ public sealed class GoldenDirectoryTests
     private static async Task CheckDataOfVersion050Async(IAkkaKvClient kv, TestNode node)
     {
         var ring = node.Running.Parts.Context.Ring!.Document;
-        Assert.Equal("0.5.0", UpgradeLevel.Of(ring)?.Version);
         Assert.Equal(TimeSpan.FromDays(365), Assert.Single(ring.Feeds).Retention);
         await CheckSiblingsAsync(kv);
         await CheckCollectionsAsync(node, "small", 1);

@@ -50,10 +50,8 @@ public sealed class LeafFileTests
     [Fact]
     public void Note_with_long_slices_should_match_the_golden_file()
     {
-        var deltas = new LeafDeltas { SelectsSubleaves = true };
+        var deltas = new LeafDeltas();
         deltas.Add(RowKey.Of("name"u8), 0, 5);
-        // A note keeps the format in which it began.
-        deltas.SelectsSubleaves = false;
         deltas.Add(RowKey.Of("other"u8), 1, 2);
         Check("leaf-note-v3", deltas.Note.ToArray());
 

@@ -45,7 +45,6 @@ internal sealed class LeafStore : IAsyncDisposable
     {
         var batch = new WriteBatch();
         _deltas.Clear();
-        _deltas.SelectsSubleaves = NotesSubleaves;
         foreach (var key in keys.Select(Encoding.UTF8.GetBytes).DistinctBy(Convert.ToHexString))
         {
             var rowKey = RowKey.Of(key);
@@ -62,7 +61,7 @@ internal sealed class LeafStore : IAsyncDisposable
             _deltas.Add(rowKey, held?.Hash(RowKey.KeyOf(rowKey).Span) ?? 0, record.Hash(RowKey.KeyOf(rowKey).Span));
         }
 
-        batch.Note = _deltas.Note.ToArray();
+        batch.Note = (NotesSubleaves ? _deltas.Note : ShortLeafNotes.From(_deltas.Note)).ToArray();
         await Store.CommitAsync(batch);
     }
 

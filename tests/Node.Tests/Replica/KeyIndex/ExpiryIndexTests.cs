@@ -70,7 +70,7 @@ public sealed class ExpiryIndexTests
         var old = RecordOf(isTombstone: false, before);
         await store.WriteAsync(old, "key");
 
-        var round = new CommitRound(keepsLeaves: true, keepsKeys: true) { NotesExpiry = true, Indexes = [Index] };
+        var round = new CommitRound(keepsLeaves: true, keepsKeys: true) { Indexes = [Index] };
         var row = round.GetOrAddRow(RowId.FromRowKey(RowKeyOf("key")), before: null, out _);
         round.ReplaceUnread(row, RowDigest.Of(RecordCodec.Encode(old), "key"u8), RecordCodec.Encode(RecordOf(isTombstone: false, after)));
         await store.Store.CommitAsync(round.Seal());

@@ -158,7 +158,7 @@ internal sealed class IndexedStore : IAsyncDisposable
 
     public static byte[] RowKeyOf(string key) => RowKey.Of(Encoding.UTF8.GetBytes(key));
 
-    private CommitRound NewRound() => new(keepsLeaves: true, keepsKeys: true) { NotesExpiry = true, Indexes = Index.Declared };
+    private CommitRound NewRound() => new(keepsLeaves: true, keepsKeys: true) { Indexes = Index.Declared };
 
     private static async Task CommitAsync(LsmStore store, CommitRound round, IEnumerable<string> keys, Record? record)
     {

@@ -37,10 +37,9 @@ public sealed class MemberReportsTests : IDisposable
     }
 
     [Fact]
-    public async Task Only_reachable_members_that_support_reports_should_be_queried()
+    public async Task Only_reachable_members_should_be_queried()
     {
-        _node.Reaches(LoneNode.Second, LoneNode.Third);
-        _node.Parts.Peers.Progress.Note(new LaneHello(_node.Document.ClusterId, LoneNode.Second, "n2", 1, 1, 1) { Features = [NodeFeature.NodeReports] });
+        _node.Reaches(LoneNode.Second);
         var told = await Reports(_ => "{}").GatherAsync(_node.Ring, withHistory: true);
         Assert.Equal(["n1", "n2"], _asked.Order());
         Assert.Equal(2, told.Count);
@@ -89,8 +88,6 @@ public sealed class MemberReportsTests : IDisposable
     public async Task Read_only_members_should_not_count_toward_the_write_quorum(string kind, string full)
     {
         _node.Reaches(LoneNode.Second, LoneNode.Third);
-        foreach (var peer in (ReplicaId[])[LoneNode.Second, LoneNode.Third])
-            _node.Parts.Peers.Progress.Note(new LaneHello(_node.Document.ClusterId, peer, "", 1, 1, 1) { Features = [NodeFeature.NodeReports] });
         Assert.Equal(1, ClusterView.Of(_node.Parts)!.FailuresSurvivable);
 
         var reports = Reports(
@@ -106,7 +103,6 @@ public sealed class MemberReportsTests : IDisposable
     public async Task Autoscaler_should_stay_in_the_status_while_its_node_is_unreachable()
     {
         _node.Reaches(LoneNode.Second);
-        _node.Parts.Peers.Progress.Note(new LaneHello(_node.Document.ClusterId, LoneNode.Second, "n2", 1, 1, 1) { Features = [NodeFeature.NodeReports] });
         var reports = Reports(member => member.Name == "n2" ? """{"autoscaler":{"node":"n2","state":"steady"}}""" : "{}");
         await reports.RefreshAsync(_node.Ring);
         Assert.Equal("steady", reports.PeerAutoscaler?.State);

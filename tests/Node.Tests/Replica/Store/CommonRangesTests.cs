@@ -38,15 +38,11 @@ public sealed class CommonRangesTests
 
     [Fact]
     public async Task Counter_with_many_writers_should_log_little_and_recover() =>
-        Assert.InRange(await LoggedBytesPerWriteAsync(Registers(), logsDeltas: true), 1, 500);
+        Assert.InRange(await LoggedBytesPerWriteAsync(Registers()), 1, 500);
 
     [Fact]
     public async Task Large_set_should_log_little_and_recover() =>
-        Assert.InRange(await LoggedBytesPerWriteAsync(Sets(MergeableContentTypes.Set), logsDeltas: true), 1, 500);
-
-    [Fact]
-    public async Task Rows_should_be_logged_whole_until_the_upgrade_is_finalized() =>
-        Assert.InRange(await LoggedBytesPerWriteAsync(Registers(), logsDeltas: false), 30_000, 50_000);
+        Assert.InRange(await LoggedBytesPerWriteAsync(Sets(MergeableContentTypes.Set)), 1, 500);
 
     [Fact]
     public void Plain_values_should_not_be_compared()
@@ -56,23 +52,23 @@ public sealed class CommonRangesTests
     }
 
     /// <summary>Commits the rows two at a time after the first, and checks that a crash loses nothing.</summary>
-    private static async Task<long> LoggedBytesPerWriteAsync(IEnumerable<byte[]> records, bool logsDeltas)
+    private static async Task<long> LoggedBytesPerWriteAsync(IEnumerable<byte[]> records)
     {
         var rows = records.Take(1 + Writes).ToList();
         var files = new FaultInjectionFileSystem();
         await using var store = LsmStore.Open("/store", new StorageOptions(), files);
-        await CommitAsync(store, [rows[0]], logsDeltas);
+        await CommitAsync(store, [rows[0]]);
         var before = store.Statistics.Commits.LogBytesWritten;
-        foreach (var pair in rows.Skip(1).Chunk(2)) await CommitAsync(store, pair, logsDeltas);
+        foreach (var pair in rows.Skip(1).Chunk(2)) await CommitAsync(store, pair);
 
         await using var recovered = LsmStore.Open("/store", new StorageOptions(), files.AfterCrash());
         Assert.Equal(rows[^1], recovered.Get(Key)!.Value.ToArray());
         return (store.Statistics.Commits.LogBytesWritten - before) / Writes;
     }
 
-    private static async Task CommitAsync(LsmStore store, byte[][] records, bool logsDeltas)
+    private static async Task CommitAsync(LsmStore store, byte[][] records)
     {
-        var round = new CommitRound { LogsDeltas = logsDeltas };
+        var round = new CommitRound();
         var row = round.GetOrAddRow(RowId.FromRowKey(Key), before: null, out _);
         row.Set(new FetchedRow(Key, store.Get(Key)));
         foreach (var record in records) round.Replace(row, record);

@@ -52,8 +52,7 @@ internal sealed record FeedEdit(ImmutableArray<byte> Prefix, TimeSpan? Retention
     };
 
     private string? Validate(RingDocument ring, TimeSpan retention, bool isNew) =>
-        !GatedFeature.Feeds.IsEnabledIn(ring) ? GatedFeature.Feeds.Refusal
-        : retention < Feed.MinimumRetention || retention > Feed.MaximumRetention ? "The retention must be from 1 second to 365 days."
+        retention < Feed.MinimumRetention || retention > Feed.MaximumRetention ? "The retention must be from 1 second to 365 days."
         : LimitBytes < Feed.MinimumLimitBytes ? "The size limit must be at least 1 MiB."
         : isNew && ring.Feeds.Length >= Feed.MaximumCount
             ? $"The cluster already has {Feed.MaximumCount} feeds. Drop one, or replace several with one of a shorter prefix."

@@ -40,7 +40,6 @@ internal sealed record IndexEdit(string Name, ImmutableArray<byte> Prefix, Field
         }
 
         if (current is not null && current.Prefix.SequenceEqual(Prefix) && current.Path.Equals(Path)) return ring;
-        if (!GatedFeature.Indexes.IsEnabledIn(ring)) throw new RingChangeException(GatedFeature.Indexes.Refusal);
         if (others.Length >= FieldIndex.MaximumCount)
         {
             throw new RingChangeException(

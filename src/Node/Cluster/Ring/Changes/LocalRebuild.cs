@@ -22,7 +22,6 @@ internal static class LocalRebuild
     public static bool AppliesTo(RingDocument ring, Partition partition)
     {
         if (partition.Phase == MovePhase.None || !partition.Survivors.IsEmpty) return false;
-        if (!GatedFeature.LocalRebuilds.IsEnabledIn(ring)) return false;
         if (partition.Owners.All(owner => DataCenterOf(owner) == DataCenterOf(partition.Owners[0]))) return false;
         var departures = partition.Owners.Except(partition.Next).ToList();
         return departures.Count > 0 && departures.TrueForAll(owner => !ring.Members[owner].IsPresent)

@@ -52,7 +52,7 @@ internal static class PartitionGrowth
         var partitionsForData = (dataBytes + settings.PartitionLimitBytes - 1) / settings.PartitionLimitBytes;
         var next = Split(ring with { Epoch = ring.Epoch + 1, PartitionSizing = PartitionSizing.Automatic }, partitionsForData);
         var isChanged = next.Partitions.Length != ring.Partitions.Length || next.PartitionSizing != ring.PartitionSizing;
-        return isChanged ? RingSize.Marked(next) : null;
+        return isChanged ? next : null;
     }
 
     /// <summary>Doubles a partition count until it suits the nodes and the data, or until the ring would be too large.</summary>
@@ -79,9 +79,8 @@ internal static class PartitionGrowth
         return sizes.Order().ElementAt((samples - 1) / 2) * partitions;
     }
 
-    private static bool CanSplit(RingDocument ring) => GatedFeature.PartitionGrowth.IsEnabledIn(ring)
-        && ring.PartitionsWanted == 0
-        && ring.Partitions.All(partition => partition.Phase == MovePhase.None);
+    private static bool CanSplit(RingDocument ring) =>
+        ring.PartitionsWanted == 0 && ring.Partitions.All(partition => partition.Phase == MovePhase.None);
 
     private static RingDocument Split(RingDocument ring, long partitionsForData)
     {

@@ -58,7 +58,7 @@ internal static class RingChange
         var isRebalanced = edits
             .Any(edit => edit is not (ReplaceEdit or AddressEdit or PartitionsEdit or RuleEdit or FeedEdit or IndexEdit));
         if (edits.Any(edit => edit is RegroupEdit)) next = next with { NeedsRegrouping = true };
-        return RingSize.Marked(Planned(next, isRebalanced));
+        return Planned(next, isRebalanced);
     }
 
     /// <summary>
@@ -106,11 +106,7 @@ internal static class RingChange
     /// </summary>
     /// <param name="ring">The newest known ring.</param>
     /// <param name="lost">The names of the lost members.</param>
-    /// <param name="isLowered">
-    /// True to lower N to the number of remaining nodes. Nodes that run the first release need this, because they reject a ring with fewer
-    /// than N owners. Otherwise the missing replicas are created when nodes join.
-    /// </param>
-    public static RingDocument Recovered(RingDocument ring, IReadOnlyCollection<string> lost, bool isLowered = false)
+    public static RingDocument Recovered(RingDocument ring, IReadOnlyCollection<string> lost)
     {
         var epoch = ring.Epoch + RecoveryEpochs;
         // Members already marked as lost may be named too, because partitions with strong keys may be waiting for this recovery.
@@ -130,14 +126,11 @@ internal static class RingChange
 
         var left = Left(ring.Partitions);
         var lists = Claimed(next, possible, [.. left.Select(partition => partition.Owners)], CellMode.Ignore);
-        next = next with
+        return next with
         {
             Partitions = [.. left.Select((partition, index) => partition.Owners.IsEmpty
                 ? new Partition(lists[index], epoch) : MovedTo(partition, lists[index], epoch))],
         };
-        return isLowered
-            ? next with { Replicas = possible.Sum(desired => desired.Replicas), DataCenters = ring.DataCenters.IsEmpty ? [] : possible }
-            : Marked(next);
     }
 
     private static ImmutableArray<RingMember> Edited(ImmutableArray<RingMember> members, RingEdit edit)
@@ -238,27 +231,18 @@ internal static class RingChange
     }
 
     /// <summary>Gives the partitions their target owners, except those in the <em>moved</em> phase.</summary>
-    private static RingDocument Directed(RingDocument ring, ImmutableArray<ImmutableArray<int>> lists) => Marked(ring with
+    private static RingDocument Directed(RingDocument ring, ImmutableArray<ImmutableArray<int>> lists) => ring with
     {
         Partitions =
         [
             .. ring.Partitions.Select((partition, index) =>
                 partition.Phase == MovePhase.Moved ? partition : MovedTo(partition, lists[index], ring.Epoch)),
         ],
-    });
+    };
 
     /// <summary>True if no owner in a list is leaving or lost, and the list has as many owners as possible.</summary>
     private static bool IsRight(RingDocument ring, ImmutableArray<DataCenterReplicas> possible, ImmutableArray<int> owners) =>
         owners.All(index => ring.Members[index].TakesShare) && RingCopies.IsFull(ring, possible, owners);
-
-    /// <summary>Marks a ring with <see cref="NodeFeature.WantedReplicas"/> if the length of any owner list differs from N.</summary>
-    private static RingDocument Marked(RingDocument ring)
-    {
-        var wanted = RingCopies.Wanted(ring);
-        return ring.Partitions.All(partition => RingCopies.IsFull(ring, wanted, partition.Target))
-            ? ring
-            : ring.Needing(NodeFeature.WantedReplicas);
-    }
 
     /// <summary>Substitutes each leaving or lost owner with its replacement, if it has one.</summary>
     private static ImmutableArray<int> WithSuccessors(ImmutableArray<RingMember> members, ImmutableArray<int> owners) =>

@@ -8,8 +8,7 @@ namespace AkkaKv.Node;
 /// <remarks>
 /// The ring document holds the configured counts (<see cref="RingDocument.Replicas"/>, <see cref="RingDocument.DataCenters"/>). A
 /// partition's owner list may be shorter while there are too few nodes, and every plan fills such lists when it can
-/// (<see cref="RingChange"/>). A ring whose list lengths differ from N needs <see cref="NodeFeature.WantedReplicas"/>, because the first
-/// release treats it as corrupt.
+/// (<see cref="RingChange"/>).
 /// </remarks>
 internal static class RingCopies
 {
@@ -204,10 +203,10 @@ internal static class RingCopies
         // A data center stays listed until its nodes have left, so that quorums remain local while its partitions move.
         ImmutableArray<DataCenterReplicas> left = [.. requested.Where(desired => desired.Replicas > 0 || IsRetiring(ring, desired.Name))];
         var quorums = QuorumsOf(ring).For(left.Max(desired => desired.Replicas));
-        return ring.Needing(NodeFeature.WantedReplicas) with
+        return ring with
         {
             Replicas = left.Sum(desired => desired.Replicas),
-            // A single-data-center ring keeps the format of older releases, which has no data center list.
+            // A single-data-center ring has no data center list.
             DataCenters = left.Length > 1 ? left : [],
             WriteQuorum = quorums.Write,
             ReadQuorum = quorums.Read,

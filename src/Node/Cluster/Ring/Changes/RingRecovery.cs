@@ -25,11 +25,9 @@ internal static class RingRecovery
     }
 
     /// <summary>The ring after all members were restored from backups, which may have been taken at different times.</summary>
-    /// <param name="ring">The newest known ring.</param>
-    /// <param name="canGather">True if all members support <see cref="NodeFeature.StrongRecovery"/>.</param>
-    public static RingDocument AfterRestore(RingDocument ring, bool canGather)
+    public static RingDocument AfterRestore(RingDocument ring)
     {
-        var next = canGather && StrongOwners.Have(ring)
+        var next = StrongOwners.Have(ring)
             ? WithSurvivors(ring, RingChange.Recovered(ring, []), _ => true)
             : ring with { Epoch = ring.Epoch + RingChange.RecoveryEpochs };
         return LostWrites.Recorded(ring, next, _ => true) with { Generation = ring.Generation + 1 };
@@ -49,7 +47,7 @@ internal static class RingRecovery
     /// <summary>Starts a new cluster's revisions and fencing tokens above those of an older one, whose keys it may import.</summary>
     /// <remarks>The floor stays a gap behind the clock, so that the clock still decides the floor of a recovery.</remarks>
     public static RingDocument WithFirstRevisionFloor(RingDocument first, DateTimeOffset now) =>
-        first.Needing(NodeFeature.StrongRecovery) with { RevisionFloor = Math.Max(0, RevisionAt(now) - RevisionGap) };
+        first with { RevisionFloor = Math.Max(0, RevisionAt(now) - RevisionGap) };
 
     /// <summary>The clock as a revision. Microseconds stay below 2^53, so JavaScript clients still read tokens exactly.</summary>
     public static long RevisionAt(DateTimeOffset time) => time.ToUnixTimeMilliseconds() * 1_000;
@@ -57,7 +55,7 @@ internal static class RingRecovery
     private static RingDocument WithSurvivors(RingDocument ring, RingDocument next, Func<Partition, bool> isAffected)
     {
         if (!StrongOwners.Have(ring)) return next;
-        return next.Needing(NodeFeature.StrongRecovery) with { Partitions = [.. ring.Partitions.Zip(next.Partitions, Gathering)] };
+        return next with { Partitions = [.. ring.Partitions.Zip(next.Partitions, Gathering)] };
 
         Partition Gathering(Partition before, Partition after)
         {

@@ -25,14 +25,11 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal static class RuleChange
 {
-    /// <summary>Marks a ring with the features required by any of its policies that older releases do not support.</summary>
-    public static RingDocument Marked(RingDocument ring)
-    {
-        if (ring.ConflictRules.Any(rule => rule.Policy == ConflictPolicy.KeepConcurrent)) ring = ring.Needing(NodeFeature.KeepConcurrent);
-        return ring.ConflictRules.Any(rule => rule.Policy >= ConflictPolicy.Strong) ? ring.Needing(NodeFeature.StrongKeys) : ring;
-    }
+    /// <summary>Marks a ring with <see cref="NodeFeature.StrongKeys"/> if it has a strong rule.</summary>
+    public static RingDocument Marked(RingDocument ring) =>
+        ring.ConflictRules.Any(rule => rule.Policy >= ConflictPolicy.Strong) ? ring.Needing(NodeFeature.StrongKeys) : ring;
 
-    /// <summary>Excludes the releases without transactions and collections. Returns null if the ring already does.</summary>
+    /// <summary>Marks a ring with <see cref="NodeFeature.Transactions"/>. Returns null if it already has the mark.</summary>
     public static RingDocument? RequireTransactions(RingDocument ring) =>
         ring.Features.Contains(NodeFeature.Transactions) ? null : ring.Needing(NodeFeature.Transactions) with { Epoch = ring.Epoch + 1 };
 

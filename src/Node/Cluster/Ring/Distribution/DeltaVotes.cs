@@ -10,7 +10,7 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal static class DeltaVotes
 {
-    /// <summary>The short form of a message, for a node with <see cref="NodeFeature.RingDeltas"/>.</summary>
+    /// <summary>The short form of a message.</summary>
     /// <param name="message">A message of a proposer or a voter.</param>
     /// <param name="replaced">The ring of the previous epoch, encoded.</param>
     public static IControlMessage Shorten(IControlMessage message, byte[] replaced) => message switch
@@ -27,10 +27,8 @@ internal static class DeltaVotes
     /// <param name="vote">This node's vote.</param>
     /// <param name="request">The proposer's message.</param>
     /// <param name="ring">This node's current ring.</param>
-    /// <param name="acceptsDeltas">Whether a proposer accepts the short form.</param>
     /// <param name="isChanged">True if the vote must be persisted before the response is sent.</param>
-    public static IControlMessage? AsVoter(
-        EpochVote vote, IControlMessage request, EncodedRing ring, Func<ReplicaId, bool> acceptsDeltas, out bool isChanged)
+    public static IControlMessage? AsVoter(EpochVote vote, IControlMessage request, EncodedRing ring, out bool isChanged)
     {
         isChanged = false;
         switch (request)
@@ -45,7 +43,7 @@ internal static class DeltaVotes
                 return RingDelta.TryApply(ring.Bytes, delta.Delta) is { } proposed
                     ? vote.Handle(new EpochAccept(delta.Epoch, new RingAccept(delta.Ballot, proposed)), ring.Document, out isChanged)
                     : new DeltaRejected(delta.Epoch, delta.Ballot);
-            case EpochPrepare prepare when acceptsDeltas(new ReplicaId(prepare.Prepare.Ballot.Proposer)):
+            case EpochPrepare prepare:
                 return vote.Handle(prepare, ring.Document, out isChanged) is { } response ? Shorten(response, ring.Bytes) : null;
             default:
                 return vote.Handle(request, ring.Document, out isChanged);

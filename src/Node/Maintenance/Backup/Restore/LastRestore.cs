@@ -5,7 +5,7 @@ namespace AkkaKv.Node;
 /// <summary>This node's copy of the cluster's <see cref="RestoreState"/>, for the findings and the metrics. Thread-safe.</summary>
 internal sealed class LastRestore
 {
-    /// <summary>Nodes of earlier releases store pages without checking the fence, so their pages get time to arrive.</summary>
+    /// <summary>The pages that were in flight when a restore ended get this long to arrive before they are swept.</summary>
     private const long DrainMilliseconds = 15_000;
 
     private readonly Lock _gate = new();

@@ -56,12 +56,6 @@ internal sealed class RestoreCoordinator
         _last = last;
     }
 
-    /// <summary>False while a member runs a release that restores a key without checking whether it exists.</summary>
-    public bool ComparesKeys => _peers.Features.AllKnow(NodeFeature.RestoreConflicts);
-
-    /// <summary>False while a member runs a release that would drop the workers' progress from the state.</summary>
-    public bool SupportsWorkers => _peers.Features.AllKnow(NodeFeature.SharedRestores);
-
     public required KeyConfirmation Confirmation { get; init; }
 
     /// <summary>Creates the pacer for a chunk.</summary>
@@ -109,13 +103,11 @@ internal sealed class RestoreCoordinator
         if (latest?.UnfinishedOutside([.. request.Prefix]) is { Length: > RestoreState.InterruptedLimit } others)
             throw RestoreException.Refused($"{others.Length} other restores are unfinished. Repeat or abort them first.");
         var repeated = latest?.Unfinished.FirstOrDefault(restore => restore.Matches(request) && SharedRestore.MayHaveStoredKeys(restore));
-        var expectsKeys = repeated is not null || request.SkipExisting;
-        // Any node may receive a chunk, and one of an earlier release would store it without comparing it.
-        if (request.Overwrite || (expectsKeys && ComparesKeys)) return repeated;
+        if (request.Overwrite || request.SkipExisting || repeated is not null) return repeated;
         if (!await HasKeysAsync(request, cancellation).ConfigureAwait(false)) return repeated;
         var keys = request.Prefix.IsEmpty ? "keys" : $"keys that begin with '{Encoding.UTF8.GetString(request.Prefix.AsSpan())}'";
-        var remark = expectsKeys ? " They cannot be compared with the backup until all nodes are upgraded."
-            : latest?.Unfinished is not [.., var unfinished] ? ""
+        var remark = latest?.Unfinished is not [.., var unfinished]
+            ? ""
             : $" A restore of backup {unfinished.BackupId} was interrupted; to repeat it, use that backup and its original options.";
         throw RestoreException.NotEmpty($"The cluster already has {keys}, so nothing was restored.{remark}");
     }

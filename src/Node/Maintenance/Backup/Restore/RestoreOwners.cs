@@ -35,8 +35,7 @@ internal sealed class RestoreOwners(IPeerView peers, SendToReplica send, TimePro
         if (owners.Down.Count == 0) return owners;
         if (RestoreQuorum.WhyCannotWrite(ring, partition, owner => !owners.Down.Contains(owner), HasSecondCopies) is { } reason)
             throw RestoreException.Unavailable(reason);
-        return owners.Up.Any(CanHoldHints) ? owners : throw RestoreException.Unavailable(
-            $"{ring.NameOf(owners.Down[0])} is down, and nodes of an earlier release cannot pass restored keys on to it.");
+        return owners;
     }
 
     /// <summary>Call it after the rows are stored, because the holder may replay the hint at once.</summary>
@@ -48,8 +47,8 @@ internal sealed class RestoreOwners(IPeerView peers, SendToReplica send, TimePro
     {
         var tokens = ring.RangeOf(partition);
         var hint = new DelegatedHint(target, tokens.First.Value, tokens.Last.Value, time.GetUtcNow().ToUnixTimeMilliseconds());
-        var holders = owners.Up.Where(CanHoldHints).OrderBy(holder => ring.DataCenterOf(holder) != ring.DataCenterOf(target));
-        var detail = "no owner supports it";
+        var holders = owners.Up.OrderBy(holder => ring.DataCenterOf(holder) != ring.DataCenterOf(target));
+        var detail = "no owner is up";
         foreach (var holder in holders)
         {
             var reply = await send(holder, hint, cancellation).ConfigureAwait(false);
@@ -60,7 +59,5 @@ internal sealed class RestoreOwners(IPeerView peers, SendToReplica send, TimePro
         throw RestoreException.Unavailable($"No owner of partition {partition} has stored a hint for {ring.NameOf(target)}: {detail}.");
     }
 
-    private bool CanHoldHints(ReplicaId owner) => peers.Supports(owner, NodeFeature.DelegatedHints);
-
-    private bool HasSecondCopies(ReplicaId member) => peers.Supports(member, NodeFeature.SecondCopies);
+    private bool HasSecondCopies(ReplicaId member) => peers.Has(member, NodeFeature.SecondCopies);
 }

@@ -20,7 +20,6 @@ internal static class RestoreRing
         if (ring.DeferredRules is not null)
             throw new RingChangeException("A restore cannot begin while strong keys are becoming ordinary. Retry when that is done.");
         RestoreUsers.RequireProtection(ring, request);
-        RestoreUsers.RequireFeatures(ring, request);
         var next = ring.Needing(NodeFeature.Restore) with
         {
             Epoch = ring.Epoch + 1,
@@ -70,13 +69,13 @@ internal static class RestoreRing
 
     /// <summary>Declares the backup's feeds within the restored prefix. The cluster's own feeds stay as they are.</summary>
     private static IEnumerable<FeedEdit> FeedEdits(RingDocument ring, RestoreRequest request) => request.Source.Feeds
-        .Where(feed => GatedFeature.Feeds.IsEnabledIn(ring) && feed.Prefix.AsSpan().StartsWith(request.Prefix.AsSpan()))
+        .Where(feed => feed.Prefix.AsSpan().StartsWith(request.Prefix.AsSpan()))
         .Where(feed => !ring.Feeds.Any(own => own.Prefix.AsSpan().SequenceEqual(feed.Prefix.AsSpan())))
         .Select(feed => new FeedEdit(feed.Prefix, feed.Retention) { LimitBytes = feed.LimitBytes });
 
     /// <summary>Declares the backup's indexes within the restored prefix. The cluster's own indexes keep their names.</summary>
     private static IEnumerable<IndexEdit> IndexEdits(RingDocument ring, RestoreRequest request) => request.Source.Indexes
-        .Where(index => GatedFeature.Indexes.IsEnabledIn(ring) && index.Prefix.AsSpan().StartsWith(request.Prefix.AsSpan()))
+        .Where(index => index.Prefix.AsSpan().StartsWith(request.Prefix.AsSpan()))
         .Where(index => ring.Indexes.All(own => own.Name != index.Name))
         .Select(index => new IndexEdit(index.Name, index.Prefix, index.Path));
 

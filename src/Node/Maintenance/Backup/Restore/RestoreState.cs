@@ -72,7 +72,7 @@ internal sealed record RestoreState
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsRepeat { get; init; }
 
-    /// <summary>True if the restore is complete or aborted. Earlier releases therefore do not resume an aborted restore.</summary>
+    /// <summary>True if the restore is complete or aborted.</summary>
     [JsonPropertyName("isComplete")]
     public bool HasEnded { get; init; }
 

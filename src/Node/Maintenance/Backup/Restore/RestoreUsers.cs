@@ -36,15 +36,6 @@ internal static class RestoreUsers
             + $"Run '{command}', and then restore as an administrator.");
     }
 
-    /// <summary>Rejects a restore whose revocations or rate limits the ring cannot store yet.</summary>
-    public static void RequireFeatures(RingDocument ring, RestoreRequest request)
-    {
-        AccessEdits.RequireRateLimits(ring, Of(ring, request));
-        var feature = GatedFeature.CertificateRevocation;
-        if (!feature.IsEnabledIn(ring) && !Of(ring, request).Revocations.IsEmpty)
-            throw new RingChangeException($"The backup has removed users or revoked certificates. {feature.Refusal}");
-    }
-
     /// <summary>The names of the backup's users that have the same password and grants in the policy.</summary>
     public static IEnumerable<string> Restored(AccessPolicy policy, RestoreRequest request) => request.Source.Access.Users
         .Where(user => policy.Find(user.Name) is { } other && Encode(other).AsSpan().SequenceEqual(Encode(user)))

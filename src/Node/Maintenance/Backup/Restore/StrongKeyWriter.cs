@@ -5,9 +5,6 @@ namespace AkkaKv.Node;
 /// <summary>Runs the transactions of a restore. Thread-safe.</summary>
 internal interface IRestoreTransactions
 {
-    /// <summary>False during a rolling upgrade from a release without transactions.</summary>
-    bool IsSupported { get; }
-
     /// <summary>Runs <see cref="RestoredHead.StorePages"/>. Returns null if it has succeeded.</summary>
     Task<RequestFailure?> StorePagesAsync(IReadOnlyList<Put> pages, CancellationToken cancellation);
 
@@ -122,15 +119,12 @@ internal sealed class StrongKeyWriter(Func<IProtocolMessage, Task<ClientReply>> 
         Check(reply);
     }
 
-    /// <summary>Only nodes that support transactions report the revision of a deleted key.</summary>
+    /// <summary>Unlike a plain read, this one reports the revision of a deleted key.</summary>
     private async Task<KeyRead> ReadAsync(ReadOnlyMemory<byte> key)
     {
-        ClientRequest read = transactions.IsSupported ? new ReadKey(key) { IsFromNode = true } : new Get(key);
-        return await ask(read).ConfigureAwait(false) switch
+        return await ask(new ReadKey(key) { IsFromNode = true }).ConfigureAwait(false) switch
         {
             KeyRead { Status: StepStatus.Done } done => done,
-            Found found => new KeyRead(Register.RevisionOf(found.Version)) { Value = new StoredValue(found.Versions[0].Value) },
-            NotFound => new KeyRead(0) { IsUnwritten = true },
             RequestFailure failure => throw RestoreException.Of(KeyFailure, failure),
             _ => throw RestoreException.Unavailable($"{KeyFailure}. A transaction is using it."),
         };

@@ -62,9 +62,9 @@ internal sealed class NodeStreams : IRestoreSender
     public IAsyncEnumerable<ReplicaRows> ReadAsync(ReplicaId source, RowStreamRequest request, CancellationToken cancellation)
     {
         if (source == _node.Self) return Server.ReadLocallyAsync(request, cancellation);
-        // Until the lane is open, the source's features and lane port may be unknown. The client then fails without choosing a slow path.
+        // Until the lane is open, the source's lane port may be unknown. The client then fails without choosing a slow path.
         var isOpen = _peers.States.TryGetValue(source, out var state) && state.IsOpen;
-        var canStream = _peers.Features.Knows(source, NodeFeature.RowStreams) && _peers.Sessions.Outbound.ContainsKey(source);
+        var canStream = _peers.Sessions.Outbound.ContainsKey(source);
         return (canStream || !isOpen ? _client : (IRowSource)_pages).ReadAsync(source, request, cancellation);
     }
 

@@ -4,7 +4,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>
-/// Reads rows page by page over a lane. Used for sources that lack <see cref="NodeFeature.RowStreams"/> or a reachable lane port.
+/// Reads rows page by page over a lane. Used for sources without a reachable lane port.
 /// </summary>
 /// <remarks>One request is in flight at a time. The next page is requested before the caller processes the current one.</remarks>
 /// <param name="send">Sends a request to a source.</param>

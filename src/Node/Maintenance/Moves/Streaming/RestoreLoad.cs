@@ -7,7 +7,7 @@ namespace AkkaKv.Node;
 /// <param name="Rows">The partition, the bounds of the rows, the sender's ring epoch and the sender's purge number.</param>
 internal sealed record RestoreLoad(uint RestoreId, RowStreamRequest Rows)
 {
-    /// <summary>True to skip the keys that have a client's value. Requires <see cref="NodeFeature.RestoreConflicts"/>.</summary>
+    /// <summary>True to skip the keys that have a client's value.</summary>
     public bool KeepsValues { get; init; }
 }
 

@@ -38,21 +38,21 @@ internal sealed record RowStreamRequest(RepairRange Partition)
 
     /// <summary>
     /// If true, together with <see cref="RowFilter.Registers"/>, the stream is a <em>listing</em>, whose records need only contain their
-    /// ballots. Earlier releases ignore it.
+    /// ballots.
     /// </summary>
     public bool WantsOnlyBallots { get; init; }
 
-    /// <summary>The tokens to read, as disjoint ranges in ascending order; empty for all. Earlier releases ignore them.</summary>
+    /// <summary>The tokens to read, as disjoint ranges in ascending order; empty for all.</summary>
     public ImmutableArray<TokenRange> Tokens { get; init; } = [];
 
     /// <summary>
     /// If set, together with <see cref="Tokens"/>, only recent rows are read (<see cref="IStorageEngine.ScanNewest"/>), and a removed row
-    /// has an empty record. Earlier releases ignore it.
+    /// has an empty record.
     /// </summary>
     public int? NewestRuns { get; init; }
 
     /// <summary>
-    /// If true, together with <see cref="Tokens"/>, only <see cref="IReplicaRows.ScanLastChanges"/> is read. Earlier releases ignore it.
+    /// If true, together with <see cref="Tokens"/>, only <see cref="IReplicaRows.ScanLastChanges"/> is read.
     /// </summary>
     public bool WantsLastChanges { get; init; }
 
@@ -67,7 +67,6 @@ internal sealed record RowStreamRequest(RepairRange Partition)
 
     /// <summary>
     /// If true, a request with a <see cref="FenceEpoch"/> is also served from an unverified disk, whose strong keys may be outdated.
-    /// Earlier releases ignore it.
     /// </summary>
     public bool AcceptsUnverified { get; init; }
 

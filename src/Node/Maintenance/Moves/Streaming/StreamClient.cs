@@ -60,7 +60,7 @@ internal sealed class StreamClient(LaneSessions sessions, Func<LaneRoute, Cancel
     public async Task LoadAsync(ReplicaId owner, RestoreLoad load, IEnumerable<ReplicaRows> frames, CancellationToken cancellation)
     {
         if (!sessions.Outbound.TryGetValue(owner, out var route))
-            throw Failure(RefusalReason.Unreachable, "it is down, its lane port cannot be reached, or akkakv.lanes.connections is off");
+            throw Failure(RefusalReason.Unreachable, "it is down, or its lane port cannot be reached");
         var channel = TakeIdle(route)
             ?? await RunAsync(token => OpenAsync(route, token), ConnectTimeout, cancellation).ConfigureAwait(false);
         try

@@ -206,7 +206,7 @@ internal sealed class CommandPipeline(RedisSession session)
     private MultiKeyTransaction? CollectTransaction()
     {
         var smallest = _waiting.Peek().Call.ExpectsSeveralKeys ? 2 : SmallestBatch;
-        if (_waiting.Count < smallest || !Services.HasTransactions || MayReorder(_waiting.Peek().Call)) return null;
+        if (_waiting.Count < smallest || MayReorder(_waiting.Peek().Call)) return null;
         var batch = new MultiKeyTransaction(session, Math.Min(_waiting.Count, _batchLimit));
         var steps = 0;
         DataCall? previous = null;

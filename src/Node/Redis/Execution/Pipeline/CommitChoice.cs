@@ -45,7 +45,7 @@ internal static class CommitChoice
         return MayUseSeveralKeys(call) ? await MultiKeyTransaction.RunAsync(call).ConfigureAwait(false) : RedisFailures.CrossSlot;
     }
 
-    private static bool MayUseSeveralKeys(DataCall call) => call.OnlyKey is null && call.Session.Services.HasTransactions;
+    private static bool MayUseSeveralKeys(DataCall call) => call.OnlyKey is null;
 
     private static async ValueTask<CallResult> RunOnAsync(CompoundCall call, TransactionKey? key)
     {

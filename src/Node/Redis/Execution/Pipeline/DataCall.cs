@@ -103,7 +103,7 @@ internal sealed class MultiKeyCall(RedisSession session, MultiKeyCommand command
 
     public override bool NeedsClient => command.MayWrite && command.Blocking?.TimeoutOf(arguments) is not null;
 
-    private bool IsAtomic => OnlyKey is null && Session.Services.HasTransactions;
+    private bool IsAtomic => OnlyKey is null;
 
     private bool NamesOrdinaryKey =>
         Session.Services.Cluster.Ring?.Conflicts is { } rules && Keys.Any(use => !rules.AllowsTransactions(use.Key.Span));

@@ -81,7 +81,6 @@ internal sealed class ExecCall(RedisSession session, List<QueuedCommand> command
     private bool StartsInEngine()
     {
         if (watched is { Tags.Count: > 1 }) return true;
-        if (!Session.Services.HasTransactions) return false;
         return watched is { WasFirstMissing: true } or { ExpectsCleanup: true } || (OnlyKey is null && NamesSeveralKeys());
     }
 

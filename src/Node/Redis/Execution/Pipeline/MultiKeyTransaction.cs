@@ -41,7 +41,7 @@ internal sealed class MultiKeyTransaction(RedisSession session, int expectedCall
         var rules = Services.Cluster.Ring?.Conflicts;
 
         // The first call gets the whole limit, however often it repeats a key.
-        var limit = Count == 0 ? Services.Transactions!.Environment.Sizes.Largest.StoredKeys : Transaction.OrdinaryKeys;
+        var limit = Count == 0 ? Services.Transactions.Environment.Sizes.Largest.StoredKeys : Transaction.OrdinaryKeys;
         foreach (var use in before == 0 ? call.Keys.DistinctBy(use => use.Key, KeyComparer.Instance) : call.Keys)
         {
             if (_uses.Count >= limit || rules?.AllowsTransactions(use.Key.Span) == false)
@@ -70,7 +70,7 @@ internal sealed class MultiKeyTransaction(RedisSession session, int expectedCall
 
     public override async ValueTask<bool> CommitAsync()
     {
-        if (await TransactAsync(Services.Transactions!).ConfigureAwait(false) is not { } failure) return true;
+        if (await TransactAsync(Services.Transactions).ConfigureAwait(false) is not { } failure) return true;
         FailAll(call => RedisFailures.ToError(failure, call.MayWrite));
         // An outage may concern only one of the calls.
         if (failure.IsOutage) return Count == 1;

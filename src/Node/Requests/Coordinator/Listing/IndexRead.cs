@@ -88,17 +88,9 @@ internal sealed class IndexRead
     /// <summary>Requests pages that together are very likely to cover the first <paramref name="wantedKeys"/> keys of the range.</summary>
     public void Begin(KeyBounds range, int wantedKeys)
     {
-        var environment = _coordinator.Environment;
         for (var group = 0; group < _excluded.Length; group++) CheckFeasible(group);
-        foreach (var node in _quorums.Nodes.Where(node => !environment.HasKeyIndex(node)))
-        {
-            // A node that has never connected has reported no features, which says nothing about its release.
-            if (environment.IsReachable(node)) _withoutIndex.Add(node, $"{Ring.NameOf(node)} runs an older release");
-            Exclude(node);
-        }
-
         if (Failure is not null && !AllowsIncomplete) return;
-        foreach (var node in _quorums.Nodes.Where(environment.HasKeyIndex))
+        foreach (var node in _quorums.Nodes)
         {
             _pending++;
             _coordinator.Send(_operation, node, RequestFor(node, range, wantedKeys));

@@ -180,8 +180,6 @@ internal sealed class ScanOperation : Operation
         foreach (var row in _pages.Values.SelectMany(page => page))
         {
             if (_completeTo is { } least && row.RowKey.Span.SequenceCompareTo(least.Span) > 0) continue;
-            // Replicas of earlier releases send every key, with its values.
-            if (!RowKey.KeyOf(row.RowKey).Span.StartsWith(_request.Prefix.Span)) continue;
             var key = row.RowKey.ToArray();
             if (!copies.TryGetValue(key, out var records)) copies.Add(key, records = new List<ReadOnlyMemory<byte>>(2));
             records.Add(row.Record);

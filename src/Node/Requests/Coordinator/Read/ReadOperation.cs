@@ -105,12 +105,7 @@ internal sealed class ReadOperation : Operation
             ? new NotFound(Presenter.ContextOfMissingKey(ring, _request, _row.Token))
             : Presenter.Read(ring, _row.Token, visible, _read.PurgeNumber, _read.IsSloppy, now));
         if (_request.IsStrict && reply is Found found && _read.IsAgreed) reply = found with { IsAgreed = true };
-        if (_read.IsDegraded && reply is NotFound missing)
-        {
-            // A router of an earlier release would drop the mark, and its client would take the absence for certain.
-            var canMark = Coordinator.Environment.AllNodesSupport(NodeFeature.SloppyReads);
-            reply = canMark ? missing with { IsSloppy = true } : _read.NotEnough();
-        }
+        if (_read.IsDegraded && reply is NotFound missing) reply = missing with { IsSloppy = true };
 
         return _request.WantsReplicas ? Presenter.WithReplicas(reply, Presenter.Names(Ring, _request, _read.Counted)) : reply;
     }

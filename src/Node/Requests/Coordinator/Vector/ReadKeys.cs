@@ -30,12 +30,8 @@ internal sealed record ReadKeys : IClientRequest, ILocalVectorRequest
     /// <summary>Null unless the request belongs to a sampled trace.</summary>
     public TraceParent? Trace { get; init; }
 
-    /// <summary>
-    /// False while a member runs an earlier release. Also false with several data centers, where the fastest majority is not known in
-    /// advance.
-    /// </summary>
-    public static bool IsSupported(Ring? ring, Func<NodeFeature, bool> allNodesSupport) =>
-        ring?.DataCenters.Length == 1 && allNodesSupport(NodeFeature.VectorReads);
+    /// <summary>False with several data centers, where the fastest majority is not known in advance.</summary>
+    public static bool IsSupported(Ring? ring) => ring?.DataCenters.Length == 1;
 }
 
 /// <summary>The response to <see cref="ReadKeys"/>.</summary>

@@ -61,7 +61,7 @@ internal sealed class LockedOwners(Coordinator coordinator, Operation operation)
     /// <summary>Releases the locks of a write that stores nothing. A stored write releases them itself.</summary>
     public void Release()
     {
-        if (_owners.Count > 0 && coordinator.Environment.AllNodesSupport(NodeFeature.Version060))
+        if (_owners.Count > 0 && VersionGate.ConditionUnlocks.IsOpenIn(coordinator.Ring!.Document))
         {
             var unlock = new ConditionUnlock(_key, Lock);
             foreach (var owner in _owners) coordinator.SendOneWay(owner, unlock, operation.RingEpoch);

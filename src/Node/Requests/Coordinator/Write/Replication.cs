@@ -169,7 +169,7 @@ internal sealed class Replication
     /// True if this coordinator can count as a fallback node. Where deletes have horizons, it must not acknowledge a write alone, because
     /// their tombstones are purged while one member is absent (<see cref="ReportsNeeded"/>).
     /// </summary>
-    private bool CountsItself => !IsOwner && !(_ring.MarkTerm > 0 && _ring.DataCenters.Length > 1 && IsMetByOneCopy);
+    private bool CountsItself => !IsOwner && !(_ring.DataCenters.Length > 1 && IsMetByOneCopy);
 
     private bool IsMetByOneCopy => _requirement.Level != Consistency.EachQuorum && _requirement.Groups.All(group => group.Required <= 1);
 
@@ -406,7 +406,7 @@ internal sealed class Replication
     private ReplicaStore WithoutOtherValues(ReplicaStore store, DotAssigned assigned)
     {
         var isWorthwhile = assigned.HasSiblings && assigned.Encoded.Length >= _coordinator.Environment.MinimumDeltaBytes;
-        if (!isWorthwhile || _siblingWrite is not { } write || !GatedFeature.SiblingDeltas.IsEnabledIn(_ring.Document)) return store;
+        if (!isWorthwhile || _siblingWrite is not { } write) return store;
         return store with { Record = RecordCodec.Encode(SiblingDelta.Omit(assigned.Record, write)), OmitsValues = true };
     }
 

@@ -294,9 +294,8 @@ internal sealed class WriteOperation : Operation
     /// <summary>The replicas mark this node under its current purge number, so what it reads is valid only under that number.</summary>
     private void ReadAsFallback(QuorumRead read)
     {
-        var term = Coordinator.Ring!.MarkTerm;
-        read.LeavesStrayCopy = term > 0;
-        _observedInTerm ??= term;
+        read.LeavesStrayCopy = true;
+        _observedInTerm ??= Coordinator.Ring!.MarkTerm;
         _observedEarlier = _observedEarlier.Merge(new ObservedRecord(null, Environment.PurgeOf(_write.Token).Number));
     }
 
@@ -401,7 +400,7 @@ internal sealed class WriteOperation : Operation
         request.QuorumSpace = QuorumSpace;
         request.ObservedInTerm = _observedInTerm;
         if (_write.Request is MergeableUpdate) request.Terms = _write.CreateUpdateTerms(Environment, Ring);
-        if (_write.Request is not Put) request.KeepsHistory = GatedFeature.MergeableHistory.IsEnabledIn(Ring.Document);
+        if (_write.Request is not Put) request.KeepsHistory = VersionGate.MergeableHistory.IsOpenIn(Ring.Document);
         if (_replication.MayLackMajority) Coordinator.LastMinorityWriteAt = Coordinator.Now;
         request.Lock = _locks.Lock;
         if (_firstSentAt is { } sentAt && _write.Request is Put or Delete)
@@ -418,7 +417,7 @@ internal sealed class WriteOperation : Operation
     /// <summary>Local quorums miss the writes of other data centers, so time decides which of those a delete removes.</summary>
     private void OrderAcrossDataCenters(AssignDotRequest request)
     {
-        request.HasHorizon = _write.IsBlindDelete && Environment.AllNodesSupport(NodeFeature.DeleteHorizons);
+        request.HasHorizon = _write.IsBlindDelete;
 
         // After the clocks have been set back, earlier deletes have horizons in the future.
         var lead = Environment.Clocks.LeadMilliseconds;
@@ -429,9 +428,6 @@ internal sealed class WriteOperation : Operation
     private long? ProtectedSince()
     {
         if (!_write.ReplacesUnreadVersions(hasContext: _context is not null)) return null;
-
-        // A write that already has a dot is returned as a timeout, which a released router would pass on to its client.
-        if (_assigned is not null && !Environment.AllNodesSupport(NodeFeature.OverdueWrites)) return null;
         return Environment.Overdue.ProtectedSince(_write.Request, Coordinator.Now, Environment.Clocks, MayFollowEarlyHedge());
     }
 

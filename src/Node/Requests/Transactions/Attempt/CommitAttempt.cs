@@ -176,13 +176,6 @@ internal sealed class CommitAttempt
     {
         var nameBytes = run.Writes.Keys.Sum(KeyLists.BytesOf);
         if (nameBytes <= Environment.Sizes.KeyListBytes) return;
-        if (!GatedFeature.KeyLists.IsEnabledIn(run.Ring.Document))
-        {
-            if (nameBytes > KeyLists.UnlistedBytesLimit)
-                _steps.Fail(new BadRequest(GatedFeature.KeyLists.Refusal) { Limit = "transaction-changes" });
-            return;
-        }
-
         _keyLists = [];
         var attempt = _steps.Decision!.Attempt;
         foreach (var (key, value) in KeyLists.Of(attempt, run.Writes.Keys, Environment.Sizes.KeyListBytes, run.Ring.OwnerSets))

@@ -11,9 +11,6 @@ namespace AkkaKv.Node;
 /// </remarks>
 internal static class KeyLists
 {
-    /// <summary>The names that a decision can hold itself, while the cluster may still return to a release without lists.</summary>
-    public const int UnlistedBytesLimit = 3 * 1024 * 1024;
-
     private const int NameOverheadBytes = 3;
 
     private static readonly byte[] _prefix = [.. TransactionKeys.Prefix, .. "keys/"u8];

@@ -25,19 +25,16 @@ internal sealed class BackupSnapshots(TransactionEnvironment environment, StepSe
     private bool HasTransactions => Ring.Features.Contains(NodeFeature.Transactions);
 
     /// <summary>Returns the ID of a new snapshot.</summary>
-    /// <param name="isImplicit">True for a client that does not know about snapshots, and so cannot name its own.</param>
     /// <exception cref="SnapshotException">Another backup is running, or the marker is unavailable.</exception>
-    public async Task<ulong> BeginAsync(bool isImplicit)
+    public async Task<ulong> BeginAsync()
     {
         if (!HasTransactions) return 0;
         var read = await ReadAsync().ConfigureAwait(false);
-        // An implicit snapshot is renewed only by exports, which can be slow.
-        if (SnapshotMarker.Of(read) is { } other && IdleTimeOf(read) < IdleLimit * (other.IsImplicit ? 3 : 1))
-            throw SnapshotException.Busy();
+        if (SnapshotMarker.Of(read) is not null && IdleTimeOf(read) < IdleLimit) throw SnapshotException.Busy();
 
         // The claim keeps other backups from overwriting the flags, and transactions from deleting them as leftovers.
         var id = BinaryPrimitives.ReadUInt64LittleEndian(environment.NewId().ToByteArray()) | 1;
-        var claim = new SnapshotMarker(Id: 0, Ring.Epoch, IsImplicit: false) { Claimed = id };
+        var claim = new SnapshotMarker(Id: 0, Ring.Epoch) { Claimed = id };
         if (!await TryReplaceAsync(read, claim).ConfigureAwait(false)) throw SnapshotException.Busy();
         if (await _flags.SetAsync(id).ConfigureAwait(false) is { } failure)
         {
@@ -47,24 +44,19 @@ internal sealed class BackupSnapshots(TransactionEnvironment environment, StepSe
 
         read = await ReadAsync().ConfigureAwait(false);
         if (SnapshotMarker.Of(read) != claim) throw SnapshotException.Busy();
-        var marker = new SnapshotMarker(id, claim.RingEpoch, isImplicit);
+        var marker = new SnapshotMarker(id, claim.RingEpoch);
         return await TryReplaceAsync(read, marker).ConfigureAwait(false) ? id : throw SnapshotException.Busy();
     }
 
     /// <summary>Checks that a snapshot has lasted until now, extends it, and returns its ID.</summary>
-    /// <param name="snapshot">The ID; null for the implicit snapshot.</param>
     /// <exception cref="SnapshotException">The snapshot is lost, or the marker is unavailable.</exception>
-    public async Task<ulong> RenewAsync(ulong? snapshot)
+    public async Task<ulong> RenewAsync(ulong snapshot)
     {
-        if (snapshot is null or 0 && !HasTransactions) return 0;
+        if (snapshot == 0 && !HasTransactions) return 0;
         if (snapshot == 0) throw FirstTransaction();
         var read = await ReadAsync().ConfigureAwait(false);
-        if (SnapshotMarker.Of(read) is not { } marker || !(snapshot is null ? marker.IsImplicit : marker.Id == snapshot))
-        {
-            throw SnapshotException.Lost(snapshot is null
-                ? "the backup was idle for too long, or began before the cluster's first transaction"
-                : "the backup was idle for too long");
-        }
+        if (SnapshotMarker.Of(read) is not { } marker || marker.Id != snapshot)
+            throw SnapshotException.Lost("the backup was idle for too long");
 
         // Keys that become ordinary lose their before-images. Comparing the rules would miss a change that has been reverted.
         if (Ring.Partitions.All(partition => partition.ChangedInEpoch > marker.RingEpoch))
@@ -73,25 +65,9 @@ internal sealed class BackupSnapshots(TransactionEnvironment environment, StepSe
         return marker.Id;
     }
 
-    /// <summary>Records that an implicit snapshot has exported a range, for <see cref="ConfirmAsync"/>.</summary>
-    /// <exception cref="SnapshotException">The snapshot is lost, or the marker is unavailable.</exception>
-    public async Task<ulong> RecordExportAsync(ulong snapshot, ulong first, ulong last)
-    {
-        for (var deadline = environment.DefaultDeadline; environment.Now < deadline;)
-        {
-            var read = await ReadAsync().ConfigureAwait(false);
-            if (SnapshotMarker.Of(read) is not { } marker || marker.Id != snapshot)
-                throw SnapshotException.Lost("the backup was idle for too long");
-            var next = marker with { Exported = unchecked(marker.Exported + ChecksumOf(first, last)) };
-            if (await TryReplaceAsync(read, next).ConfigureAwait(false)) return snapshot;
-        }
-
-        throw SnapshotException.Unavailable(new RequestTimeout(0, 0));
-    }
-
     /// <summary>The last check of a backup. Unlike <see cref="RenewAsync"/>, it does not rely on this node's ring being current.</summary>
     /// <inheritdoc cref="RenewAsync"/>
-    public async Task<ulong> ConfirmAsync(ulong? snapshot)
+    public async Task<ulong> ConfirmAsync(ulong snapshot)
     {
         var id = await RenewAsync(snapshot).ConfigureAwait(false);
         if (id == 0)
@@ -100,9 +76,9 @@ internal sealed class BackupSnapshots(TransactionEnvironment environment, StepSe
             return id;
         }
 
-        if (await FindLossAsync(id, isImplicit: snapshot is null).ConfigureAwait(false) is not { } reason) return id;
+        if (await _flags.AreIntactAsync(id).ConfigureAwait(false)) return id;
         await TryEndAsync(id).ConfigureAwait(false);
-        throw SnapshotException.Lost(reason);
+        throw SnapshotException.Lost("some keys lacked a majority meanwhile");
     }
 
     /// <summary>Ends a snapshot if it still exists, so that its before-images are discarded and the next backup can begin.</summary>
@@ -123,16 +99,6 @@ internal sealed class BackupSnapshots(TransactionEnvironment environment, StepSe
         return false;
     }
 
-    /// <summary>The checksums of adjacent ranges add up to that of their union, so a sum reveals both gaps and overlaps.</summary>
-    private static ulong ChecksumOf(ulong first, ulong last) => unchecked((last == ulong.MaxValue ? 0 : HashOf(last + 1)) - HashOf(first));
-
-    private static ulong HashOf(ulong token)
-    {
-        Span<byte> bytes = stackalloc byte[sizeof(ulong)];
-        BinaryPrimitives.WriteUInt64LittleEndian(bytes, token);
-        return Token.Of(bytes).Value;
-    }
-
     private static SnapshotException FirstTransaction() => SnapshotException.Lost("the cluster has run its first transaction");
 
     private static WriteCondition Unchanged(KeyRead read) =>
@@ -142,20 +108,9 @@ internal sealed class BackupSnapshots(TransactionEnvironment environment, StepSe
     private TimeSpan IdleTimeOf(KeyRead read) =>
         (environment.Cluster.Time.GetUtcNow() + Lifetime - DateTimeOffset.FromUnixTimeMilliseconds(read.Value!.ExpiresAt ?? 0)).Duration();
 
-    /// <summary>Why the exports of a snapshot that still has its marker do not count; null if they do.</summary>
-    private async Task<string?> FindLossAsync(ulong id, bool isImplicit)
-    {
-        // A client that has lost its implicit snapshot continues under the next one, because nothing in its requests identifies it.
-        if (isImplicit && SnapshotMarker.Of(await ReadAsync().ConfigureAwait(false))?.Exported != ChecksumOf(0, ulong.MaxValue))
-            return "another backup overlapped with this one, or a response was lost";
-        var areIntact = await _flags.AreIntactAsync(id).ConfigureAwait(false);
-        return areIntact ? null : "some keys lacked a majority meanwhile, or a node of an earlier release began it";
-    }
-
     private async Task ConfirmNoTransactionsAsync()
     {
         if (environment.Cluster.Ring!.Conflicts is { HasStrong: false, HasBecoming: false }) return;
-        // Members of earlier releases can serve a Get, but not a ReadKey.
         ReadOnlyMemory<byte>[] keys = [TransactionKeys.Enabled, .. environment.Copies.Enabled.All];
         var other = await steps.SendToEachAsync(keys, key => new Get(key), reply => reply is NotFound).ConfigureAwait(false);
         if (other is RequestFailure failure) throw SnapshotException.Unavailable(failure);

@@ -6,14 +6,12 @@ namespace AkkaKv.Node;
 /// <summary>The value of <see cref="TransactionKeys.Snapshot"/>.</summary>
 /// <param name="Id">The running snapshot; 0 while one is only claimed.</param>
 /// <param name="RingEpoch">The ring epoch at its start.</param>
-/// <param name="IsImplicit">True if its client does not know about snapshots.</param>
-internal sealed record SnapshotMarker(ulong Id, long RingEpoch, bool IsImplicit)
+internal sealed record SnapshotMarker(ulong Id, long RingEpoch)
 {
+    /// <summary>The last nine of these are unused.</summary>
     private const int Bytes = 25;
-    private const int ClaimBytes = Bytes + sizeof(ulong);
 
-    /// <summary>For an implicit snapshot, the sum of the checksums of the exported ranges.</summary>
-    public ulong Exported { get; init; }
+    private const int ClaimBytes = Bytes + sizeof(ulong);
 
     /// <summary>The snapshot whose <see cref="SnapshotFlags"/> are being set; 0 once it runs.</summary>
     public ulong Claimed { get; init; }
@@ -21,9 +19,8 @@ internal sealed record SnapshotMarker(ulong Id, long RingEpoch, bool IsImplicit)
     public static SnapshotMarker? Of(KeyRead read)
     {
         if (read.Value is not { Bytes.Span: { Length: >= Bytes } bytes }) return null;
-        return new(TransactionKeys.SnapshotOf(read.Value), BinaryPrimitives.ReadInt64LittleEndian(bytes[8..]), bytes[16] != 0)
+        return new(TransactionKeys.SnapshotOf(read.Value), BinaryPrimitives.ReadInt64LittleEndian(bytes[8..]))
         {
-            Exported = BinaryPrimitives.ReadUInt64LittleEndian(bytes[17..]),
             Claimed = bytes.Length >= ClaimBytes ? BinaryPrimitives.ReadUInt64LittleEndian(bytes[Bytes..]) : 0,
         };
     }
@@ -35,8 +32,6 @@ internal sealed record SnapshotMarker(ulong Id, long RingEpoch, bool IsImplicit)
         var bytes = new byte[Claimed == 0 ? Bytes : ClaimBytes];
         BinaryPrimitives.WriteUInt64LittleEndian(bytes, Id);
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(8), RingEpoch);
-        bytes[16] = IsImplicit ? (byte)1 : (byte)0;
-        BinaryPrimitives.WriteUInt64LittleEndian(bytes.AsSpan(17), Exported);
         if (Claimed != 0) BinaryPrimitives.WriteUInt64LittleEndian(bytes.AsSpan(Bytes), Claimed);
         return bytes;
     }

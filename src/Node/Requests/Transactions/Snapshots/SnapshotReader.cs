@@ -22,7 +22,7 @@ internal sealed class SnapshotReader(TransactionEnvironment environment, StepSen
     public async Task<ClientReply> ReadAsync(Token near)
     {
         var sets = environment.Cluster.Ring!.OwnerSets;
-        var usesFlags = environment.HasLocalTransactions && sets.Of(near) != sets.Of(TransactionKeys.Snapshot);
+        var usesFlags = sets.Of(near) != sets.Of(TransactionKeys.Snapshot);
         var reply = await (usesFlags ? ReadWithFlagAsync(near) : ReadSharedAsync(TransactionKeys.Snapshot)).ConfigureAwait(false);
         if (reply is KeyRead read) LastSeen = TransactionKeys.SnapshotOf(read.Value);
         return reply;

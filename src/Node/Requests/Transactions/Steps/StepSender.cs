@@ -22,9 +22,6 @@ internal sealed class StepSender(TransactionEnvironment environment)
     private readonly NodeWriter _writer = new(environment.Cluster.Time, environment.NewId);
     private int _vectoredSteps;
 
-    /// <summary>False while a member runs an earlier release.</summary>
-    public bool HasVectors => environment.Cluster.AllNodesSupport(NodeFeature.StepVectors);
-
     /// <summary>Calls a function for each item, with a bounded number in flight.</summary>
     public static async ValueTask ForEachAsync<T>(IReadOnlyList<T> items, Func<T, ValueTask> action, int limit = KeysInFlight)
     {
@@ -71,7 +68,7 @@ internal sealed class StepSender(TransactionEnvironment environment)
 
     /// <summary>Divides steps into vectors. Returns null if they should be sent one by one.</summary>
     public List<List<int>>? TryGroup(IReadOnlyList<WriteRequest> steps) =>
-        steps.Count > 1 && HasVectors && environment.Cluster.Ring is { } ring ? StepGroups.Of(steps, ring, environment.Loops) : null;
+        steps.Count > 1 && environment.Cluster.Ring is { } ring ? StepGroups.Of(steps, ring, environment.Loops) : null;
 
     /// <summary>Sends stamped steps as one vector, without retries, and returns a result for each.</summary>
     public async ValueTask<ImmutableArray<StepResult>> SendVectorAsync(WriteRequest[] steps, long deadline)
@@ -109,7 +106,7 @@ internal sealed class StepSender(TransactionEnvironment environment)
     public async ValueTask<KeysRead?> TryReadTogetherAsync(IReadOnlyList<ReadOnlyMemory<byte>> keys, bool isSnapshot, long deadline)
     {
         var cluster = environment.Cluster;
-        if (keys.Count is 0 or > ReadKeys.MaximumKeys || !ReadKeys.IsSupported(cluster.Ring, cluster.AllNodesSupport)) return null;
+        if (keys.Count is 0 or > ReadKeys.MaximumKeys || !ReadKeys.IsSupported(cluster.Ring)) return null;
         var read = new ReadKeys(keys) { IsSnapshot = isSnapshot, IsStep = true, Timeout = cluster.TimeoutUntil(deadline) };
         return await cluster.SendAsync(read).ConfigureAwait(false) as KeysRead;
     }

@@ -4,7 +4,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Asks one member a question. Returns null if it does not respond, or runs an earlier release.</summary>
+/// <summary>Asks one member a question. Returns null if it does not respond.</summary>
 internal delegate Task<TAnswer?> MemberQuery<in TQuestion, TAnswer>(RingMember member, TQuestion question);
 
 /// <summary>Carries diagnostic questions and answers between members, as JSON in a <see cref="DiagnosticQuery"/>.</summary>
@@ -18,8 +18,7 @@ internal sealed class MemberQueries(NodeContext node, PeerTable peers, MemberAct
     /// <summary>Sends a query to a peer. Tests replace it to inject faults.</summary>
     public Func<RingMember, DiagnosticQuery, Task<NodeReport?>> Send { get; set; } = actors.QueryDiagnosticsAsync;
 
-    public bool CanAsk(RingMember member) => member.ReplicaId == node.Self
-        || (peers.IsReachable(member.ReplicaId) && peers.Features.Knows(member.ReplicaId, NodeFeature.Version030));
+    public bool CanAsk(RingMember member) => member.ReplicaId == node.Self || peers.IsReachable(member.ReplicaId);
 
     /// <summary>Sets how this node answers the questions on a topic, and returns the function that asks them.</summary>
     /// <param name="topic">Part of the wire format.</param>

@@ -57,18 +57,6 @@ public sealed class DeclarationEditsTests
     }
 
     [Fact]
-    public void Settings_should_add_rules_before_the_upgrade_is_finalized()
-    {
-        var wanted = Parse("index i a/ $.a", "rule a/ strong");
-
-        var ring = DeclarationEdits.AddAllowed(Empty with { Features = [] }, wanted)!;
-
-        Assert.Single(ring.ConflictRules);
-        var finding = Assert.Single(DeclarationFindings.Of(new ClusterView("n1", new Ring(ring)) { Declarations = [.. wanted] }));
-        Assert.Equal(("declaration-missing", GatedFeature.Indexes.Refusal), (finding.Kind, finding.NextStep));
-    }
-
-    [Fact]
     public void Nodes_with_different_settings_should_converge()
     {
         for (var seed = 0; seed < 200; seed++)

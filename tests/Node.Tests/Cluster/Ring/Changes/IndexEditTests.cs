@@ -39,7 +39,6 @@ public sealed class IndexEditTests
         Assert.Contains("already has 64 indexes", RefusalOf(Declared, [.. full]), StringComparison.Ordinal);
         Assert.Contains("no index named 'other'", RefusalOf(Declared, IndexEdit.Drop("other")), StringComparison.Ordinal);
         Assert.Contains("An index name has", RefusalOf(Declared, ByUser with { Name = "by user" }), StringComparison.Ordinal);
-        Assert.Equal(GatedFeature.Indexes.Refusal, RefusalOf(Rings.Large(3) with { Features = [] }, ByUser));
     }
 
     private static string RefusalOf(RingDocument ring, params RingEdit[] edits) =>

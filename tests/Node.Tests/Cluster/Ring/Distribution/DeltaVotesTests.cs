@@ -52,7 +52,7 @@ public sealed class DeltaVotesTests(ITestOutputHelper output)
 
         void Exchange(EpochProposer attempt, EpochVote voter, IControlMessage request)
         {
-            var response = DeltaVotes.AsVoter(voter, request, theirs, _ => true, out _)!;
+            var response = DeltaVotes.AsVoter(voter, request, theirs, out _)!;
             if (DeltaVotes.AsProposer(attempt, response, out var reply) is { } vote) attempt.Handle(vote);
             if (reply is not null) Exchange(attempt, voter, reply);
         }
@@ -77,7 +77,7 @@ public sealed class DeltaVotesTests(ITestOutputHelper output)
                 return bytes;
             }
 
-            var votes = voters.Select(voter => DeltaVotes.AsVoter(voter, sent, current, _ => true, out _)!);
+            var votes = voters.Select(voter => DeltaVotes.AsVoter(voter, sent, current, out _)!);
             message = votes.Select(attempt.Handle).OfType<IControlMessage>().Single();
         }
     }
