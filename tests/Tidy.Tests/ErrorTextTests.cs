@@ -7,9 +7,6 @@ public partial class ErrorTextTests
 {
     private static readonly string[] Exempt =
     [
-        // Errors of earlier releases.
-        "src/Core/Serialization/LegacyErrors.cs",
-
         // Errors of other programs and libraries.
         "src/Cli/Backup/Targets/S3Failure.cs",
         "src/Cli/Http/ConnectionFault.cs",

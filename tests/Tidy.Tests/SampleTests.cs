@@ -17,14 +17,14 @@ public partial class SampleTests
         select name);
 
     [Fact]
-    public void Samples_and_guides_should_not_use_superseded_members() => Violations.AssertNone(
+    public void Samples_and_guides_should_use_the_names_in_the_root_namespace() => Violations.AssertNone(
         from path in Repository.Files("samples", ".cs")
             .Concat(Repository.Files("docs/guide", ".md"))
             .Concat(Repository.Files("docs/recipes", ".md"))
             .Append(Path.Combine(Repository.Root, "README.md"))
-        from use in Superseded().Matches(File.ReadAllText(path))
-        select $"{Repository.Relative(path)} uses {use.Value}; see docs/reference/dotnet.md#superseded-members.");
+        from use in ProtocolName().Matches(File.ReadAllText(path))
+        select $"{Repository.Relative(path)} uses {use.Value}; use AkkaKvConsistency or AkkaKvRequestException.");
 
-    [GeneratedRegex(@"\b(Consistency\.[A-Z]|(TryAddAsync|AkkaKvException|Repetition|AkkaKvClient|AkkaKvClientOptions|KvRouter)\b)")]
-    private static partial Regex Superseded();
+    [GeneratedRegex(@"\b(Consistency\.[A-Z]|AkkaKvException\b)")]
+    private static partial Regex ProtocolName();
 }

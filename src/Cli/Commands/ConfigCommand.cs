@@ -51,7 +51,7 @@ internal static class ConfigCommand
             throw new CliException(ExitCode.Usage, $"File not found: {path}.", error: "NoFile");
         var settings = NodeSettings.FromFile(path, overrides, terminal.Variables);
         var hasCluster = AkkaKvNode.CheckAgainstStoredRing(settings);
-        if (!hasCluster && settings.Security.RequiresLogin && !isJson)
+        if (!hasCluster && settings.RequiresLogin && !isJson)
         {
             terminal.Error.WriteLine(
                 $"Note: This node requires logins, and no cluster was found in {settings.DataDirectory}. In an existing cluster that "

@@ -120,16 +120,16 @@ internal static class DevCommand
         IDevReport report = isJson ? new JsonDevReport(terminal) : screen;
         // Only nodes that run in separate processes read environment variables.
         var settings = NodeSettings.FromFile(plan.Nodes[0].ConfigPath, environment: hasOwnProcesses ? terminal.Variables : null);
-        if (settings.Security.Http is not null)
+        if (settings.UsesHttps)
             throw CliException.Usage("`dev` does not support akkakv.http.tls.", "To try HTTPS, start each node with `akkakv node`.");
-        if (settings.Security is { IsExposed: true, AdminToken: "" })
+        if (settings is { IsExposed: true, AdminToken: "" })
         {
             throw CliException.Usage(
                 "`dev` needs an admin token, because these settings let other machines reach its nodes.",
                 "Add --set akkakv.http.admin-token=TOKEN, with at least 16 characters.");
         }
 
-        if (settings.Redis?.Port != plan.Redis.PortOf(plan.Nodes[0]))
+        if (settings.RedisAddress?.Port != plan.Redis.PortOf(plan.Nodes[0]))
             throw CliException.Usage("`dev` sets akkakv.redis.port, because each node needs its own.", $"Use {DevRedis.Option} instead.");
         await using var cluster = new DevCluster(
             plan,
@@ -137,7 +137,7 @@ internal static class DevCommand
             restarts,
             report,
             terminal.Time,
-            new Access { Token = settings.Security.AdminToken });
+            new Access { Token = settings.AdminToken });
         try
         {
             if (isJson)

@@ -62,7 +62,7 @@ public static class AkkaKvQueryExtensions
         return new QueryIndex(index)
         {
             Cursor = options.Cursor,
-            AllowsIncomplete = options.AllowIncomplete,
+            AllowIncomplete = options.AllowIncomplete,
             R = options.Consistency,
             Timeout = options.Timeout,
         };

@@ -1,11 +1,9 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace AkkaKv.Protocol;
 
 /// <summary>How concurrent writes of a key are resolved. The numeric values are part of the disk format.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ConflictPolicy
+internal enum ConflictPolicy
 {
     /// <summary>Readers see all of them as siblings, until a write that has seen them supersedes them.</summary>
     Siblings = 0,
@@ -37,6 +35,4 @@ public enum ConflictPolicy
 /// <summary>The conflict policy for all keys with a prefix. If several rules match a key, the longest prefix wins.</summary>
 /// <param name="Prefix">The prefix, as bytes; empty for every key.</param>
 /// <param name="Policy">How concurrent writes to these keys are resolved.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ConflictRule(ImmutableArray<byte> Prefix, ConflictPolicy Policy);
+internal sealed record ConflictRule(ImmutableArray<byte> Prefix, ConflictPolicy Policy);

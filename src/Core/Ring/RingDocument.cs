@@ -1,12 +1,9 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace AkkaKv.Protocol;
 
 /// <summary>The state of a node in the ring. The numeric values are part of the disk format.</summary>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum RingMemberState
+internal enum RingMemberState
 {
     /// <summary>The node owns its share.</summary>
     Member = 1,
@@ -36,9 +33,7 @@ public enum RingMemberState
 /// <param name="Rack">The name of its rack.</param>
 /// <param name="Weight">Its share of the partitions relative to the other members; at least 1.</param>
 /// <param name="State">Its state in the ring.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RingMember(
+internal sealed record RingMember(
     string Name, ReplicaId ReplicaId, string Host, int Port, string DataCenter, string Rack, int Weight, RingMemberState State)
 {
     /// <summary>The index of the member whose share this one has taken over; null for none.</summary>
@@ -61,9 +56,7 @@ public sealed record RingMember(
 }
 
 /// <summary>The phases in which a partition moves to other owners. The numeric values are part of the disk format.</summary>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum MovePhase
+internal enum MovePhase
 {
     /// <summary>The partition is not moving.</summary>
     None = 0,
@@ -78,9 +71,7 @@ public enum MovePhase
 /// <summary>One of the equal-sized ranges of the token space, with its owners.</summary>
 /// <param name="Owners">Distinct indexes into the member list, in order of preference. During a move, the old owners.</param>
 /// <param name="ChangedInEpoch">The ring epoch in which the owners, or the phase of their move, last changed.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Partition(ImmutableArray<int> Owners, long ChangedInEpoch)
+internal sealed record Partition(ImmutableArray<int> Owners, long ChangedInEpoch)
 {
     /// <summary>The owners to which the partition moves, in order of preference; empty if it is not moving.</summary>
     public ImmutableArray<int> Next { get; init; } = [];
@@ -106,9 +97,7 @@ public sealed record Partition(ImmutableArray<int> Owners, long ChangedInEpoch)
 /// <summary>How many owners each partition has in a data center.</summary>
 /// <param name="Name">The data center name that its members report.</param>
 /// <param name="Replicas">The number of owners in the data center, at least 1.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DataCenterReplicas(string Name, int Replicas);
+internal sealed record DataCenterReplicas(string Name, int Replicas);
 
 /// <summary>Whether the partition count grows automatically. The numeric values are part of the disk format.</summary>
 internal enum PartitionSizing
@@ -129,9 +118,7 @@ internal sealed record NodeLimits(int Least, int Most);
 /// The versioned, immutable document that lists the cluster's members and each partition's owners. Every node stores it on disk and loads
 /// it at startup. Nodes use only documents that the members have agreed on.
 /// </summary>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RingDocument
+internal sealed record RingDocument
 {
     /// <summary>A random ID generated with the first ring. It keeps nodes of different clusters apart.</summary>
     public required Guid ClusterId { get; init; }

@@ -12,7 +12,7 @@ namespace AkkaKv.Protocol;
 /// The platform's <see cref="X509ChainTrustMode.CustomRootTrust"/> ends a chain only at a self-signed certificate. For an intermediate,
 /// the platform still builds and checks the chain, and this class accepts it if the only errors lie above the anchor.
 /// </remarks>
-public static class TrustAnchors
+internal static class TrustAnchors
 {
     private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
 

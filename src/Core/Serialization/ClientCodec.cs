@@ -142,7 +142,7 @@ internal static class ClientCodec
             Cursor = Wrap(query.Cursor),
             Limit = (uint)Math.Max(0, query.Limit),
             OmitsValues = query.OmitsValues,
-            AllowsIncomplete = query.AllowsIncomplete,
+            AllowsIncomplete = query.AllowIncomplete,
             R = query.R.Code,
         };
         if (query.EqualTo is { } value) wire.EqualTo = value.Json;
@@ -160,7 +160,7 @@ internal static class ClientCodec
         Cursor = wire.Cursor.Memory,
         Limit = checked((int)wire.Limit),
         OmitsValues = wire.OmitsValues,
-        AllowsIncomplete = wire.AllowsIncomplete,
+        AllowIncomplete = wire.AllowsIncomplete,
         R = new Consistency(wire.R),
         Timeout = wire.HasTimeoutMilliseconds ? TimeSpan.FromMilliseconds(wire.TimeoutMilliseconds) : null,
     };

@@ -1,13 +1,9 @@
-using System.ComponentModel;
-
 namespace AkkaKv.Protocol;
 
 /// <summary>
 /// The wire number of each message, which is also its Akka manifest. The numbers are frozen and never reused.
 /// </summary>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum MessageKind
+internal enum MessageKind
 {
     /// <summary>No message.</summary>
     None = 0,

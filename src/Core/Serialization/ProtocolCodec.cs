@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Google.Protobuf;
 
 namespace AkkaKv.Protocol;
@@ -7,9 +6,7 @@ namespace AkkaKv.Protocol;
 /// Encodes and decodes every <see cref="IProtocolMessage"/> according to <c>akkakv.proto</c>. This is the only mapping from kinds to
 /// codecs.
 /// </summary>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ProtocolCodec
+internal static class ProtocolCodec
 {
     /// <summary>The kind of a message. Throws <see cref="ArgumentException"/> for a type that is not in the schema.</summary>
     public static MessageKind KindOf(IProtocolMessage message) => message switch

@@ -1,12 +1,9 @@
-using System.ComponentModel;
 using Google.Protobuf;
 
 namespace AkkaKv.Protocol;
 
 /// <summary>Encodes and decodes a <see cref="Record"/>. The wire, the commit log and SSTables use the same encoding.</summary>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class RecordCodec
+internal static class RecordCodec
 {
     /// <summary>
     /// The limit on siblings times vector entries, far above that of any real record. Each decoded sibling has a past as long as the

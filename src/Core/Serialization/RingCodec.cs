@@ -1,13 +1,10 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using Google.Protobuf;
 
 namespace AkkaKv.Protocol;
 
 /// <summary>Encodes and decodes a <see cref="RingDocument"/>, for disk and wire.</summary>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class RingCodec
+internal static class RingCodec
 {
     /// <summary>Encodes a ring.</summary>
     public static byte[] Encode(RingDocument ring)

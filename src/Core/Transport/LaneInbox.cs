@@ -1,12 +1,9 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace AkkaKv.Protocol;
 
 /// <summary>The receiving half of a lane, which reassembles messages from frames. It has no actor, clock or network.</summary>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LaneInbox
+internal sealed class LaneInbox
 {
     /// <summary>The largest record that a write can produce, plus its enclosing message.</summary>
     public const int MaximumMessageBytes = Record.MaximumBytes + 64 * 1024;

@@ -1,14 +1,11 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace AkkaKv.Protocol;
 
 /// <summary>How far one of the sender's stores is synced.</summary>
 /// <param name="Store">The random ID generated when the store was created.</param>
 /// <param name="Synced">The highest sequence number that has been fsynced, not merely written.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StoreProgress(ulong Store, ulong Synced);
+internal sealed record StoreProgress(ulong Store, ulong Synced);
 
 /// <summary>
 /// Opens a lane; sent again on an open lane to report <see cref="Stores"/>. The response is <see cref="LaneWelcome"/> or
@@ -20,9 +17,7 @@ public sealed record StoreProgress(ulong Store, ulong Synced);
 /// <param name="Session">A random number for each attempt; frames of another session are ignored.</param>
 /// <param name="RingEpoch">The epoch of the sender's ring; 0 for none.</param>
 /// <param name="Starts">How many times the sender's data directory has been opened.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LaneHello(Guid ClusterId, ReplicaId Replica, string Name, ulong Session, long RingEpoch, ulong Starts)
+internal sealed record LaneHello(Guid ClusterId, ReplicaId Replica, string Name, ulong Session, long RingEpoch, ulong Starts)
     : IProtocolMessage
 {
     /// <summary>The lane protocol version that this release implements.</summary>
@@ -78,9 +73,7 @@ public sealed record LaneHello(Guid ClusterId, ReplicaId Replica, string Name, u
 }
 
 /// <summary>Why a node rejects a peer's data directory when a lane opens. The numeric values are part of the wire format.</summary>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum LaneVerdict
+internal enum LaneVerdict
 {
     /// <summary>The disk is not the reason.</summary>
     None = 0,
@@ -112,9 +105,7 @@ public enum LaneVerdict
 /// <summary>Accepts a <see cref="LaneHello"/>: its sender may send frames.</summary>
 /// <param name="Session">The session of the hello.</param>
 /// <param name="Self">The responding node's own hello.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LaneWelcome(ulong Session, LaneHello Self) : IProtocolMessage
+internal sealed record LaneWelcome(ulong Session, LaneHello Self) : IProtocolMessage
 {
     /// <summary>True if the responding node was connected to the recipient's previous process until that process ended.</summary>
     public bool HasWitnessedRestart { get; init; }
@@ -132,9 +123,7 @@ public sealed record LaneWelcome(ulong Session, LaneHello Self) : IProtocolMessa
 /// <summary>Rejects a <see cref="LaneHello"/>, or a frame of an unknown session.</summary>
 /// <param name="Session">The session of that hello or frame.</param>
 /// <param name="Reason">The reason, and what to do about it.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LaneRefused(ulong Session, string Reason) : IProtocolMessage
+internal sealed record LaneRefused(ulong Session, string Reason) : IProtocolMessage
 {
     /// <summary>What is wrong with the peer's disk, if that is the reason.</summary>
     public LaneVerdict Verdict { get; init; }
@@ -147,9 +136,7 @@ public sealed record LaneRefused(ulong Session, string Reason) : IProtocolMessag
 /// <param name="Body">The encoded message or chunk.</param>
 /// <param name="TotalBytes">Length of the whole body, if this is a chunk; otherwise 0.</param>
 /// <param name="Offset">Where in the whole body this chunk begins.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct LaneItem(
+internal readonly record struct LaneItem(
     ulong Number, MessageKind Kind, TimeSpan Remaining, ReadOnlyMemory<byte> Body, int TotalBytes = 0, int Offset = 0);
 
 /// <summary>Messages for one peer, packed together.</summary>
@@ -158,9 +145,7 @@ public readonly record struct LaneItem(
 /// <param name="Items">The messages; empty in a heartbeat.</param>
 /// <param name="RingEpoch">The epoch of the ring that the sender used to route the messages.</param>
 /// <param name="Clock">The sender's hybrid clock.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LaneFrame(
+internal sealed record LaneFrame(
     ulong Session, ulong Sequence, ImmutableArray<LaneItem> Items, long RingEpoch, HybridTimestamp Clock) : IProtocolMessage
 {
     /// <summary>The messages; empty in a heartbeat.</summary>
@@ -188,9 +173,7 @@ public sealed record LaneFrame(
 /// <summary>Acknowledges frames, which frees space in the sender's window. Sent only when a frame requests it.</summary>
 /// <param name="Session">The session of the frames.</param>
 /// <param name="Through">All frames up to this sequence number have arrived, or were permanently lost.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LaneAck(ulong Session, ulong Through) : IProtocolMessage
+internal sealed record LaneAck(ulong Session, ulong Through) : IProtocolMessage
 {
     /// <summary>True if a client should use other nodes while it can, because this one is starting or stopping.</summary>
     internal bool PrefersOthers { get; init; }

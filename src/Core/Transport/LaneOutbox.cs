@@ -1,11 +1,9 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace AkkaKv.Protocol;
 
 /// <summary>The limits for one direction of a lane.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LaneSettings
+internal sealed record LaneSettings
 {
     /// <summary>The maximum number of unacknowledged bytes.</summary>
     public int WindowBytes { get; init; } = 512 * 1024;
@@ -42,9 +40,7 @@ public sealed record LaneSettings
 /// <para>Frames are not retransmitted. The transport preserves their order and loses them only if the connection fails. The lane then
 /// closes, and requests in flight fail.</para>
 /// </remarks>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LaneOutbox
+internal sealed class LaneOutbox
 {
     /// <summary>Space for an item's other fields, which take at most 43 bytes.</summary>
     private const int ItemOverhead = 48;

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace AkkaKv.Protocol;
 
@@ -8,9 +7,7 @@ namespace AkkaKv.Protocol;
 /// </summary>
 /// <param name="Starts">How many times the replica's data directory has been opened.</param>
 /// <param name="Count">How many times since then the replica has refuted a suspicion or rebuilt its actor system.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Incarnation(ulong Starts, ulong Count) : IComparable<Incarnation>
+internal readonly record struct Incarnation(ulong Starts, ulong Count) : IComparable<Incarnation>
 {
     /// <inheritdoc/>
     public int CompareTo(Incarnation other) => Starts != other.Starts ? Starts.CompareTo(other.Starts) : Count.CompareTo(other.Count);
@@ -34,9 +31,7 @@ public readonly record struct Incarnation(ulong Starts, ulong Count) : IComparab
 /// <summary>The sender of a <see cref="SignOfLife"/> receives no heartbeats from this member, or no echo of its own.</summary>
 /// <param name="Subject">The suspected member.</param>
 /// <param name="Incarnation">The member's latest incarnation that the sender knows.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Suspicion(ReplicaId Subject, Incarnation Incarnation);
+internal readonly record struct Suspicion(ReplicaId Subject, Incarnation Incarnation);
 
 /// <summary>
 /// A heartbeat between nodes. It shows that the sender is alive, echoes the recipient's latest heartbeat, and lists the members that the
@@ -49,9 +44,7 @@ public readonly record struct Suspicion(ReplicaId Subject, Incarnation Incarnati
 /// <param name="Echo">
 /// The latest <see cref="SentAt"/> received from the recipient; 0 for none. It confirms that the recipient's heartbeats arrive.
 /// </param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SignOfLife(Guid ClusterId, ReplicaId Replica, Incarnation Incarnation, long SentAt, long Echo) : IProtocolMessage
+internal sealed record SignOfLife(Guid ClusterId, ReplicaId Replica, Incarnation Incarnation, long SentAt, long Echo) : IProtocolMessage
 {
     /// <summary>The maximum number of suspicions in one heartbeat. Any others are spread over the following heartbeats.</summary>
     public const int SuspicionLimit = 256;

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace AkkaKv.Protocol;
 
 /// <summary>
@@ -7,9 +5,7 @@ namespace AkkaKv.Protocol;
 /// </summary>
 /// <param name="Round">From 1; 0 means no ballot.</param>
 /// <param name="Proposer">The proposer's replica ID for a ring change, or a random process ID for a strong key.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Ballot(ulong Round, ulong Proposer) : IComparable<Ballot>
+internal readonly record struct Ballot(ulong Round, ulong Proposer) : IComparable<Ballot>
 {
     /// <inheritdoc/>
     public int CompareTo(Ballot other) => Round != other.Round ? Round.CompareTo(other.Round) : Proposer.CompareTo(other.Proposer);

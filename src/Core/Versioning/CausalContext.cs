@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Security.Cryptography;
 using Google.Protobuf;
 
@@ -10,9 +9,7 @@ namespace AkkaKv.Protocol;
 /// <param name="Vector">Everything that the reader has seen of the key.</param>
 /// <param name="KeyToken">The token of the key.</param>
 /// <param name="PurgeNumber">The partition's purge number at the time of the read.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CausalContext(VersionVector Vector, Token KeyToken, ulong PurgeNumber)
+internal sealed record CausalContext(VersionVector Vector, Token KeyToken, ulong PurgeNumber)
 {
     /// <summary>
     /// In the response to a write that left siblings, the dot of that write; otherwise the default. The vector cannot include it, because
@@ -28,9 +25,7 @@ public sealed record CausalContext(VersionVector Vector, Token KeyToken, ulong P
 }
 
 /// <summary>The result of opening a context token.</summary>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ContextVerdict
+internal enum ContextVerdict
 {
     /// <summary>This cluster issued the token for this key.</summary>
     Genuine,
@@ -55,9 +50,7 @@ public enum ContextVerdict
 /// form of an entry; then the first 8 bytes of HMAC-SHA-256 over everything before. The index 2^32 - 1 denotes
 /// <see cref="VersionActor.Restore"/>.
 /// </remarks>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ContextSeal
+internal sealed class ContextSeal
 {
     /// <summary>The maximum token size in bytes, enough for over 200 entries.</summary>
     public const int MaximumBytes = 4096;

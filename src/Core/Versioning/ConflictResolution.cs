@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace AkkaKv.Protocol;
 
 /// <summary>Selects the versions of a record that readers see, by the conflict policy of its key.</summary>
@@ -9,9 +7,7 @@ namespace AkkaKv.Protocol;
 /// along with the winner, and versions dropped under one policy would be missing after a policy change. The cost is storing concurrent
 /// versions until the next write, which supersedes everything that its coordinator has seen.
 /// </remarks>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ConflictResolution
+internal static class ConflictResolution
 {
     /// <summary>
     /// The record as readers see it. With last-write-wins, that is a record with only the winner and the whole vector. It is only for

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Globalization;
 
 namespace AkkaKv.Protocol;
@@ -9,9 +8,7 @@ namespace AkkaKv.Protocol;
 /// </summary>
 /// <param name="Replica">The replica that coordinates the writes.</param>
 /// <param name="Epoch">The replica's dot epoch, from 1.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct VersionActor(ReplicaId Replica, uint Epoch) : IComparable<VersionActor>
+internal readonly record struct VersionActor(ReplicaId Replica, uint Epoch) : IComparable<VersionActor>
 {
     /// <summary>
     /// The actor for a strong key's agreed writes, shared by all keys and rings. It uses epoch 0, which no replica has.
@@ -49,9 +46,7 @@ public readonly record struct VersionActor(ReplicaId Replica, uint Epoch) : ICom
 /// <summary>Identifies one write of one key: the n-th that an actor coordinated.</summary>
 /// <param name="Actor">The actor that coordinated the write.</param>
 /// <param name="Counter">The number of the write, from 1.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Dot(VersionActor Actor, ulong Counter) : IComparable<Dot>
+internal readonly record struct Dot(VersionActor Actor, ulong Counter) : IComparable<Dot>
 {
     /// <inheritdoc/>
     public int CompareTo(Dot other)

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace AkkaKv.Protocol;
 
 /// <summary>
@@ -7,9 +5,7 @@ namespace AkkaKv.Protocol;
 /// a correction of the physical clock. Other nodes' timestamps can advance it at most <see cref="MaximumLead"/> ahead of its physical
 /// clock. Thread-safe.
 /// </summary>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class HybridLogicalClock
+internal sealed class HybridLogicalClock
 {
     private readonly TimeProvider _time;
     private readonly Lock _gate = new();

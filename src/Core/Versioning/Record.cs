@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Runtime.InteropServices;
 
 namespace AkkaKv.Protocol;
@@ -20,9 +19,7 @@ namespace AkkaKv.Protocol;
 /// <para>Invariants: there is at least one sibling; siblings have distinct dots, in ascending order; the vector covers the siblings' dots
 /// and pasts.</para>
 /// </remarks>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Record : IEquatable<Record>
+internal sealed class Record : IEquatable<Record>
 {
     /// <summary>A record with this many siblings rejects writes that would add one.</summary>
     public const int MaximumSiblings = 100;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Globalization;
 using System.Security.Cryptography;
 
@@ -9,8 +8,7 @@ namespace AkkaKv.Protocol;
 /// the time, so no two directories share an ID. Formatted as 16 hex digits.
 /// </summary>
 /// <param name="Value">The 64 bits; zero means no replica.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ReplicaId(ulong Value) : IComparable<ReplicaId>
+internal readonly record struct ReplicaId(ulong Value) : IComparable<ReplicaId>
 {
     /// <summary>Generates the ID for a new data directory.</summary>
     public static ReplicaId Draw()

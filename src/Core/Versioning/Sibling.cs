@@ -1,12 +1,9 @@
-using System.ComponentModel;
 using System.IO.Hashing;
 
 namespace AkkaKv.Protocol;
 
 /// <summary>One version of a key: a value or a tombstone, with the write that created it.</summary>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Sibling
+internal sealed record Sibling
 {
     /// <summary>Identifies the write. The vector of the record covers it.</summary>
     public required Dot Dot { get; init; }

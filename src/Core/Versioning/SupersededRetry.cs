@@ -1,13 +1,9 @@
-using System.ComponentModel;
-
 namespace AkkaKv.Protocol;
 
 /// <summary>A superseded version that was written by a retry. It supersedes all other copies of the same write.</summary>
 /// <param name="Dot">The dot of that version.</param>
 /// <param name="WriteId">Its write ID, without the retry flag.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SupersededRetry(Dot Dot, WriteId WriteId)
+internal readonly record struct SupersededRetry(Dot Dot, WriteId WriteId)
 {
     /// <summary>The source that no client uses, and that identifies a <see cref="IsClockLead">clock lead</see>.</summary>
     internal static Guid ClockLeadSource { get; } = new("6c656164-0000-0000-0000-000000000000");

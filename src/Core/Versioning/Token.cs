@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Globalization;
 using System.IO.Hashing;
 
@@ -6,9 +5,7 @@ namespace AkkaKv.Protocol;
 
 /// <summary>The position of a key on the ring: the 64-bit XxHash3 of its bytes. Rows are sorted and partitioned by it.</summary>
 /// <param name="Value">0 to 2^64 - 1.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Token(ulong Value) : IComparable<Token>
+internal readonly record struct Token(ulong Value) : IComparable<Token>
 {
     /// <summary>The token of a key.</summary>
     public static Token Of(ReadOnlySpan<byte> key) => new(XxHash3.HashToUInt64(key));

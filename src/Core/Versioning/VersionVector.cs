@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
@@ -9,9 +8,7 @@ namespace AkkaKv.Protocol;
 /// <summary>An entry of a <see cref="VersionVector"/>: the writes 1 to <paramref name="Counter"/> of an actor have been seen.</summary>
 /// <param name="Actor">The actor that counts the writes.</param>
 /// <param name="Counter">The highest write seen, from 1.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct VectorEntry(VersionActor Actor, ulong Counter);
+internal readonly record struct VectorEntry(VersionActor Actor, ulong Counter);
 
 /// <summary>
 /// The writes of a key that have been seen: the highest counter of each actor. Immutable; entries are sorted by actor.
@@ -21,9 +18,7 @@ public readonly record struct VectorEntry(VersionActor Actor, ulong Counter);
 /// them by reusing their counters. For the algebra of dotted vectors, see Almeida et al., "Scalable and Accurate Causality Tracking for
 /// Eventually Consistent Stores", 2014.
 /// </remarks>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class VersionVector : IEquatable<VersionVector>
+internal sealed class VersionVector : IEquatable<VersionVector>
 {
     private readonly ImmutableArray<VectorEntry> _entries;
 

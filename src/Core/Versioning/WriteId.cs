@@ -68,7 +68,7 @@ public readonly record struct WriteId(Guid Source, ulong Number, bool IsRetry = 
 }
 
 /// <summary>Creates write IDs for one client process or HTTP server. Thread-safe.</summary>
-public sealed class WriteIdSource
+internal sealed class WriteIdSource
 {
     /// <summary>Half of the lead from which nodes reject a stamp.</summary>
     private static readonly ulong FarAhead = HybridTimestamp.Of((long)TimeSpan.FromHours(12).TotalMilliseconds).Value;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Akka;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
@@ -12,14 +11,6 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace AkkaKv.Node;
-
-/// <summary>
-/// The Akka.Hosting registry key for a node's request router. Inject <c>IRequiredActor&lt;KvRouter&gt;</c> and send
-/// <see cref="Protocol.Put"/>, <see cref="Protocol.Get"/> and <see cref="Protocol.Delete"/> messages to the actor.
-/// </summary>
-/// <remarks>Superseded by <c>AkkaKvActor</c>.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class KvRouter;
 
 /// <summary>Runs a node inside any .NET host.</summary>
 public static class AkkaKvHosting
@@ -273,7 +264,6 @@ public static class AkkaKvHosting
         var supervisor = system.ActorOf(NodeSupervisorActor.Props(node, path, router), "akkakv");
         // The supervisor responds only after it has created the actors that the router sends requests to.
         await supervisor.Ask<ActorIdentity>(new Identify(null), StartLimit).ConfigureAwait(false);
-        registry.Register<KvRouter>(router);
         registry.Register<AkkaKvActor>(router);
         node.Traffic.Descriptors.Settle();
         node.Traffic.Router.Use(path.Routers);

@@ -3,7 +3,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>Whether the autoscaler changes the number of nodes.</summary>
-public enum AutoscaleMode
+internal enum AutoscaleMode
 {
     /// <summary>The autoscaler does not run.</summary>
     Off,
@@ -18,7 +18,7 @@ public enum AutoscaleMode
 /// <summary>The endpoint of the <c>akkakv dev</c> process that starts and stops the nodes.</summary>
 /// <param name="Url">The endpoint's URL; empty for none.</param>
 /// <param name="Token">The endpoint's access token.</param>
-public sealed record LocalProviderSettings(string Url, string Token)
+internal sealed record LocalProviderSettings(string Url, string Token)
 {
     /// <inheritdoc/>
     public override string ToString() => Url;
@@ -28,7 +28,7 @@ public sealed record LocalProviderSettings(string Url, string Token)
 /// <param name="Namespace">The StatefulSet's namespace; empty for the pod's own namespace.</param>
 /// <param name="StatefulSet">The StatefulSet's name, or the comma-separated names of one StatefulSet for each zone.</param>
 /// <param name="Url">The API server URL; empty for the in-cluster API server.</param>
-public sealed record KubernetesProviderSettings(string Namespace, string StatefulSet, string Url)
+internal sealed record KubernetesProviderSettings(string Namespace, string StatefulSet, string Url)
 {
     internal string[] StatefulSets => StatefulSet.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
 
@@ -37,7 +37,7 @@ public sealed record KubernetesProviderSettings(string Namespace, string Statefu
 }
 
 /// <summary>The autoscaler's thresholds and provider. A high threshold of 0 disables its signal.</summary>
-public sealed record AutoscaleSettings
+internal sealed record AutoscaleSettings
 {
     /// <summary>The highest valid node limit.</summary>
     internal const int MaximumNodes = 1000;

@@ -6,7 +6,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>How a cluster forms its first ring.</summary>
-public sealed record ClusterSettings
+internal sealed record ClusterSettings
 {
     internal const int DefaultPartitions = 256;
 

@@ -1,7 +1,7 @@
 namespace AkkaKv.Node;
 
 /// <summary>How a node verifies and repairs its stores.</summary>
-public sealed record DiskSettings
+internal sealed record DiskSettings
 {
     /// <summary>How long a restarted node waits for its peers to confirm that its disk is current, not a backup or a copy.</summary>
     public required TimeSpan ConfirmWithin { get; init; }

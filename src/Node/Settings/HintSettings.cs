@@ -3,7 +3,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>Hinted handoff settings.</summary>
-public sealed record HintSettings
+internal sealed record HintSettings
 {
     /// <summary>A hint is stored for a replica that has not acknowledged a write within this time or by the write's deadline.</summary>
     public required TimeSpan After { get; init; }

@@ -9,7 +9,7 @@ namespace AkkaKv.Node;
 /// A suspected member is trusted again after its heartbeats have arrived without interruption for this long. The time doubles for each
 /// failure in the last minute, up to eight times this value.
 /// </param>
-public sealed record LivenessSettings(long Interval, long SuspectAfter, long TrustAfter)
+internal sealed record LivenessSettings(long Interval, long SuspectAfter, long TrustAfter)
 {
     /// <summary>In a cluster of up to this many members, every member gets a heartbeat every interval.</summary>
     internal int FullMeshLimit { get; init; } = 7;

@@ -1,7 +1,7 @@
 namespace AkkaKv.Node;
 
 /// <summary>When a node is downed (removed from the Akka cluster), and how it rejoins.</summary>
-public sealed record MembershipSettings
+internal sealed record MembershipSettings
 {
     /// <summary>
     /// An Akka cluster member that is unreachable for this long is downed, if this node can reach a majority of the ring.

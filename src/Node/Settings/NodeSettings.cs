@@ -83,7 +83,7 @@ public sealed record NodeSettings
     }
 
     /// <summary>The longest timeout that a request may set.</summary>
-    public static TimeSpan MaximumTimeout => RequestLimits.MaximumTimeout;
+    internal static TimeSpan MaximumTimeout => RequestLimits.MaximumTimeout;
 
     /// <summary>This process's environment variables, for <see cref="FromFile"/>.</summary>
     public static IReadOnlyDictionary<string, string> EnvironmentOfThisProcess => EnvironmentSettings.OfThisProcess();
@@ -95,34 +95,34 @@ public sealed record NodeSettings
     public string DataDirectory { get; }
 
     /// <summary>The name of the node's data center.</summary>
-    public string DataCenter { get; }
+    internal string DataCenter { get; }
 
     /// <summary>The name of the node's rack.</summary>
-    public string Rack { get; }
+    internal string Rack { get; }
 
     /// <summary>The node's share of the partitions relative to other nodes.</summary>
-    public int Weight { get; }
+    internal int Weight { get; }
 
     /// <summary>The address on which the node listens for other nodes.</summary>
-    public string RemoteHost => _addresses.RemoteHost;
+    internal string RemoteHost => _addresses.RemoteHost;
 
     /// <summary>The port on which the node listens for other nodes; 0 chooses a free one.</summary>
-    public int RemotePort => _addresses.RemotePort;
+    internal int RemotePort => _addresses.RemotePort;
 
     /// <summary>The host name or address that other nodes use to reach this node.</summary>
-    public string PublicHost => _addresses.PublicHost;
+    internal string PublicHost => _addresses.PublicHost;
 
     /// <summary>The port that other nodes use to reach this node; 0 for the port on which it listens.</summary>
-    public int PublicPort => _addresses.PublicPort;
+    internal int PublicPort => _addresses.PublicPort;
 
     /// <summary>The address on which the node listens for HTTP.</summary>
-    public string HttpHost => _addresses.HttpHost;
+    internal string HttpHost => _addresses.HttpHost;
 
     /// <summary>The port on which the node listens for HTTP; 0 chooses a free one.</summary>
-    public int HttpPort => _addresses.HttpPort;
+    internal int HttpPort => _addresses.HttpPort;
 
     /// <summary>Additional host names that HTTP clients may use for this node. Web pages from these hosts may modify data.</summary>
-    public ImmutableHashSet<string> HttpHosts { get; }
+    internal ImmutableHashSet<string> HttpHosts { get; }
 
     /// <summary>The reverse proxies that may report a client's address.</summary>
     internal TrustedProxies TrustedProxies { get; }
@@ -131,25 +131,28 @@ public sealed record NodeSettings
     internal ImmutableHashSet<string> OwnNames { get; }
 
     /// <summary>The maximum number of concurrent HTTP connections.</summary>
-    public int HttpConnections { get; }
+    internal int HttpConnections { get; }
 
     /// <summary>The maximum total size, in bytes, of responses that clients have not read yet.</summary>
-    public long UntakenBytes { get; }
+    internal long UntakenBytes { get; }
 
     /// <summary>True if unread responses share the node's request memory.</summary>
     internal bool IsUntakenAutomatic { get; }
 
     /// <summary>How long a stopping node keeps serving while <c>/health/ready</c> reports that it is not ready.</summary>
-    public TimeSpan DrainTime { get; }
+    internal TimeSpan DrainTime { get; }
 
     /// <summary>The maximum time that a starting node waits for hinted handoff before it reports ready.</summary>
-    public TimeSpan CatchUpTime { get; }
+    internal TimeSpan CatchUpTime { get; }
 
     /// <summary>The settings of the Redis listener; null if it is off.</summary>
-    public RedisSettings? Redis { get; }
+    internal RedisSettings? Redis { get; }
+
+    /// <summary>The address on which the node listens for Redis clients; null if it does not.</summary>
+    public (string Host, int Port)? RedisAddress => Redis is null ? null : (Redis.Host, Redis.Port);
 
     /// <summary>The maximum value size, in bytes.</summary>
-    public int ValueBytesLimit { get; }
+    internal int ValueBytesLimit { get; }
 
     /// <summary>The limits on the number and total size of a key's siblings.</summary>
     internal SiblingLimits SiblingLimits { get; }
@@ -161,52 +164,52 @@ public sealed record NodeSettings
     internal long MinimumFencingToken { get; }
 
     /// <summary>The maximum number of concurrent requests.</summary>
-    public int RequestsInFlight { get; }
+    internal int RequestsInFlight { get; }
 
     /// <summary>The maximum total size, in bytes, of large values in flight.</summary>
-    public long BytesInFlight { get; }
+    internal long BytesInFlight { get; }
 
     /// <summary>If even the fastest requests take longer than this, the node lowers its concurrency limit.</summary>
-    public TimeSpan QueueTime { get; }
+    internal TimeSpan QueueTime { get; }
 
     /// <summary>The default request timeout.</summary>
-    public TimeSpan RequestTimeout { get; }
+    internal TimeSpan RequestTimeout { get; }
 
     /// <summary>A read is also sent to another replica (a hedged read) if a response takes longer than this.</summary>
-    public TimeSpan HedgeAfter { get; }
+    internal TimeSpan HedgeAfter { get; }
 
     /// <summary>How long a coordinator may be silent, while other nodes respond, before its requests go to the next owner.</summary>
-    public TimeSpan FailoverAfter { get; }
+    internal TimeSpan FailoverAfter { get; }
 
     /// <summary>True if a default read may succeed although fewer than R nodes own the key or have a copy of it.</summary>
-    public bool HasSloppyReads { get; }
+    internal bool HasSloppyReads { get; }
 
     /// <summary>The number of event loop threads that handle requests. Each serves the keys of a subset of the stores.</summary>
-    public int Loops { get; }
+    internal int Loops { get; }
 
     /// <summary>The lane listener's port; 0 chooses a free one.</summary>
-    public int LanePort => _addresses.LanePort;
+    internal int LanePort => _addresses.LanePort;
 
     /// <summary>The lane port advertised to peers; 0 advertises the listening port.</summary>
-    public int PublicLanePort => _addresses.PublicLanePort;
+    internal int PublicLanePort => _addresses.PublicLanePort;
 
     /// <summary>The flow control window and queue limit of each lane.</summary>
-    public LaneSettings Lanes { get; }
+    internal LaneSettings Lanes { get; }
 
     /// <summary>The heartbeat interval on a lane.</summary>
-    public TimeSpan LaneHeartbeat { get; }
+    internal TimeSpan LaneHeartbeat { get; }
 
     /// <summary>A lane closes when the peer has sent nothing for this long.</summary>
-    public TimeSpan LaneSilence { get; }
+    internal TimeSpan LaneSilence { get; }
 
     /// <summary>Failure detector settings.</summary>
-    public LivenessSettings Liveness { get; }
+    internal LivenessSettings Liveness { get; }
 
     /// <summary>Settings for downing nodes and rejoining the Akka cluster.</summary>
-    public MembershipSettings Membership { get; }
+    internal MembershipSettings Membership { get; }
 
     /// <summary>The memory budget of the whole node, in bytes.</summary>
-    public long MemoryBytes => Memory.TotalBytes;
+    internal long MemoryBytes => Memory.TotalBytes;
 
     /// <summary>The memory budget and the overrides for its parts.</summary>
     internal MemorySettings Memory { get; }
@@ -214,10 +217,10 @@ public sealed record NodeSettings
     /// <summary>
     /// The size, in bytes, at which a memtable is flushed to an SSTable. Unless it is configured, a node with several stores may use less.
     /// </summary>
-    public int MemtableBytes => new MemoryBudget(this, stores: 1).MemtableBytes;
+    internal int MemtableBytes => new MemoryBudget(this, stores: 1).MemtableBytes;
 
     /// <summary>The uncompressed size of an SSTable block, in bytes.</summary>
-    public int BlockBytes { get; }
+    internal int BlockBytes { get; }
 
     /// <summary>True if a store writes larger blocks once its indexes and filters threaten to outgrow the cache.</summary>
     internal bool GrowsBlocks { get; }
@@ -226,46 +229,58 @@ public sealed record NodeSettings
     /// The size, in bytes, of the decompressed block cache that all of the node's stores share. Unless it is configured, this is an upper
     /// bound, because indexes, filters and additional stores use part of it.
     /// </summary>
-    public long BlockCacheBytes => Memory.DataBlockBytes ?? new MemoryBudget(this, stores: 1).CacheBytes;
+    internal long BlockCacheBytes => Memory.DataBlockBytes ?? new MemoryBudget(this, stores: 1).CacheBytes;
 
     /// <summary>The compression used for a store's last level.</summary>
-    public BlockCompression LastLevelCompression { get; }
+    internal BlockCompression LastLevelCompression { get; }
 
     /// <summary>The zstd compression level, from 1 to 19.</summary>
-    public int ZstdLevel { get; }
+    internal int ZstdLevel { get; }
 
     /// <summary>Disk verification and recovery settings.</summary>
-    public DiskSettings Disks { get; }
+    internal DiskSettings Disks { get; }
 
     /// <summary>Hinted handoff settings.</summary>
-    public HintSettings Hints { get; }
+    internal HintSettings Hints { get; }
 
     /// <summary>The limits of watches.</summary>
-    public WatchSettings Watch { get; }
+    internal WatchSettings Watch { get; }
 
     /// <summary>Anti-entropy settings.</summary>
-    public RepairSettings Repair { get; }
+    internal RepairSettings Repair { get; }
 
     /// <summary>Settings for scheduled full repair.</summary>
-    public RepairJobSettings RepairJobs { get; }
+    internal RepairJobSettings RepairJobs { get; }
 
     /// <summary>Settings for reclaiming the space of deleted and expired keys.</summary>
-    public ReclaimSettings Reclaim { get; }
+    internal ReclaimSettings Reclaim { get; }
 
     /// <summary>Settings for streaming partitions to this node.</summary>
-    public TransferSettings Transfers { get; }
+    internal TransferSettings Transfers { get; }
 
     /// <summary>Metrics export and log format settings.</summary>
-    public TelemetrySettings Telemetry { get; }
+    internal TelemetrySettings Telemetry { get; }
 
     /// <summary>Autoscaler settings.</summary>
-    public AutoscaleSettings Autoscale { get; }
+    internal AutoscaleSettings Autoscale { get; }
 
     /// <summary>Seed nodes and the settings of the cluster's first ring.</summary>
-    public ClusterSettings Cluster { get; }
+    internal ClusterSettings Cluster { get; }
 
     /// <summary>TLS and access token settings.</summary>
-    public SecuritySettings Security { get; }
+    internal SecuritySettings Security { get; }
+
+    /// <summary>True if the HTTP API uses TLS.</summary>
+    public bool UsesHttps => Security.Http is not null;
+
+    /// <inheritdoc cref="SecuritySettings.IsExposed"/>
+    public bool IsExposed => Security.IsExposed;
+
+    /// <inheritdoc cref="SecuritySettings.RequiresLogin"/>
+    public bool RequiresLogin => Security.RequiresLogin;
+
+    /// <inheritdoc cref="SecuritySettings.AdminToken"/>
+    public string AdminToken => Security.AdminToken;
 
     /// <summary>The scheme of Akka addresses. Nodes with and without TLS cannot connect to each other.</summary>
     internal string AkkaScheme => Security.Remote is null ? "akka.tcp" : "akka.ssl.tcp";
@@ -274,7 +289,7 @@ public sealed record NodeSettings
     internal bool CanCutLinks { get; }
 
     /// <summary>The minimum log level.</summary>
-    public LogLevel LogLevel { get; }
+    internal LogLevel LogLevel { get; }
 
     /// <summary>Log-ready warnings about settings that have no effect or a surprising one, each with its source location.</summary>
     public ImmutableArray<string> Warnings { get; internal init; } = [];
@@ -307,6 +322,9 @@ public sealed record NodeSettings
 
     /// <summary>Returns the effective value and source of every setting, sorted by key.</summary>
     public ImmutableArray<EffectiveSetting> Effective() => _layers.Effective();
+
+    /// <summary>Names the node. The settings themselves may contain secrets.</summary>
+    public override string ToString() => $"The settings of {Name}";
 
     private static string ReadName(SettingsReader read)
     {

@@ -1,7 +1,7 @@
 namespace AkkaKv.Node;
 
 /// <summary>Settings that control how soon the space of deleted and expired keys is reclaimed.</summary>
-public sealed record ReclaimSettings
+internal sealed record ReclaimSettings
 {
     /// <summary>How long an expired value is kept, so that a wrong clock cannot destroy it.</summary>
     public required TimeSpan ExpiryDelay { get; init; }

@@ -5,7 +5,7 @@ using System.Text;
 namespace AkkaKv.Node;
 
 /// <summary>The settings of the Redis listener. Its TLS settings are in <see cref="SecuritySettings"/>.</summary>
-public sealed record RedisSettings
+internal sealed record RedisSettings
 {
     /// <summary>64 MiB of values, 8 MiB of names, and the overhead of a million arguments.</summary>
     internal const int LargestCommandBytes = 112 * 1024 * 1024;

@@ -1,7 +1,7 @@
 namespace AkkaKv.Node;
 
 /// <summary>Settings for scheduled full repair across the cluster.</summary>
-public sealed record RepairJobSettings
+internal sealed record RepairJobSettings
 {
     /// <summary>False if no repair jobs run. Background anti-entropy is not affected.</summary>
     public required bool IsEnabled { get; init; }

@@ -3,7 +3,7 @@ using System.Numerics;
 namespace AkkaKv.Node;
 
 /// <summary>Anti-entropy settings: how a node compares its records with other replicas.</summary>
-public sealed record RepairSettings
+internal sealed record RepairSettings
 {
     private const string NetworkRateKey = "akkakv.repair.bytes-per-second";
     private const string ReadRateKey = "akkakv.repair.read-bytes-per-second";

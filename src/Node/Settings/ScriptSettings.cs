@@ -1,7 +1,7 @@
 namespace AkkaKv.Node;
 
 /// <summary>The limits of Lua scripts that Redis clients send.</summary>
-public sealed record ScriptSettings
+internal sealed record ScriptSettings
 {
     /// <summary>The maximum number of scripts that run at the same time.</summary>
     public required int Threads { get; init; }

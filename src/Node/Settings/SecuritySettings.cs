@@ -5,7 +5,7 @@ using AkkaKv.Protocol;
 namespace AkkaKv.Node;
 
 /// <summary>TLS and access token settings (docs/operate/security.md).</summary>
-public sealed record SecuritySettings
+internal sealed record SecuritySettings
 {
     /// <summary>The setting that names the CAs of client certificates.</summary>
     internal const string ClientAuthoritiesKey = "akkakv.security.client-authorities-file";

@@ -1,7 +1,7 @@
 namespace AkkaKv.Node;
 
 /// <summary>How a node publishes its metrics and logs (docs/reference/metrics.md).</summary>
-public sealed record TelemetrySettings
+internal sealed record TelemetrySettings
 {
     /// <summary>True if <c>GET /metrics</c> returns the metrics in Prometheus's text format.</summary>
     public required bool HasPrometheus { get; init; }

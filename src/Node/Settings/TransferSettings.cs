@@ -1,7 +1,7 @@
 namespace AkkaKv.Node;
 
 /// <summary>Settings for streaming the partitions that move to a node.</summary>
-public sealed record TransferSettings
+internal sealed record TransferSettings
 {
     /// <summary>The rate limit, in bytes per second, for data streamed to the node; <see cref="long.MaxValue"/> for none.</summary>
     public required long BytesPerSecond { get; init; }

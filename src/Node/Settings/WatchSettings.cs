@@ -1,7 +1,7 @@
 namespace AkkaKv.Node;
 
 /// <summary>The limits of watches.</summary>
-public sealed record WatchSettings
+internal sealed record WatchSettings
 {
     /// <summary>The maximum number of watches that this node serves.</summary>
     public required int MaxWatches { get; init; }

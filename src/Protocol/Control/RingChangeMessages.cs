@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace AkkaKv.Protocol;
 
 // The Paxos messages for every ring after the first, which add an epoch to those in ControlMessages, and partition move reports.
@@ -10,16 +8,12 @@ namespace AkkaKv.Protocol;
 /// </summary>
 /// <param name="Epoch">The epoch of the ring to decide. The receiver must have the previous ring.</param>
 /// <param name="Prepare">The proposer's ballot.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EpochPrepare(long Epoch, RingPrepare Prepare) : IControlMessage;
+internal sealed record EpochPrepare(long Epoch, RingPrepare Prepare) : IControlMessage;
 
 /// <summary>A promise for an epoch.</summary>
 /// <param name="Epoch">The epoch.</param>
 /// <param name="Promise">The promise.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EpochPromise(long Epoch, RingPromise Promise) : IControlMessage;
+internal sealed record EpochPromise(long Epoch, RingPromise Promise) : IControlMessage;
 
 /// <summary>
 /// Paxos phase 2 for the ring of an epoch. The response is <see cref="EpochAccepted"/>, <see cref="EpochReject"/>, or
@@ -27,29 +21,21 @@ public sealed record EpochPromise(long Epoch, RingPromise Promise) : IControlMes
 /// </summary>
 /// <param name="Epoch">The epoch.</param>
 /// <param name="Accept">The ring.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EpochAccept(long Epoch, RingAccept Accept) : IControlMessage;
+internal sealed record EpochAccept(long Epoch, RingAccept Accept) : IControlMessage;
 
 /// <summary>An acceptance for an epoch.</summary>
 /// <param name="Epoch">The epoch.</param>
 /// <param name="Accepted">The acceptance.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EpochAccepted(long Epoch, RingAccepted Accepted) : IControlMessage;
+internal sealed record EpochAccepted(long Epoch, RingAccepted Accepted) : IControlMessage;
 
 /// <summary>A rejection for an epoch.</summary>
 /// <param name="Epoch">The epoch.</param>
 /// <param name="Reject">The rejection.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EpochReject(long Epoch, RingReject Reject) : IControlMessage;
+internal sealed record EpochReject(long Epoch, RingReject Reject) : IControlMessage;
 
 /// <summary>Requests a member's progress on the current partition moves. The response is <see cref="MoveReport"/>.</summary>
 /// <param name="Epoch">The epoch of the sender's ring.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MoveReportQuery(long Epoch) : IControlMessage;
+internal sealed record MoveReportQuery(long Epoch) : IControlMessage;
 
 /// <summary>A member's progress on the current partition moves.</summary>
 /// <param name="Replica">The member.</param>
@@ -61,13 +47,9 @@ public sealed record MoveReportQuery(long Epoch) : IControlMessage;
 /// <param name="HoldsOnlyItsOwn">True if the member has handed off all rows of partitions that it does not own.</param>
 /// <param name="PulledBytes">Bytes received for the current moves.</param>
 /// <param name="Detail">A description of the member's current activity.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MoveReport(
+internal sealed record MoveReport(
     ulong Replica, long PersistedEpoch, byte[] Pulled, bool HoldsOnlyItsOwn, long PulledBytes, string Detail) : IControlMessage;
 
 /// <summary>A request to join the ring. There is no direct response: the sender repeats the request until a ring includes it.</summary>
 /// <param name="Card">The sender.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record JoinRequest(MemberCard Card) : IControlMessage;
+internal sealed record JoinRequest(MemberCard Card) : IControlMessage;

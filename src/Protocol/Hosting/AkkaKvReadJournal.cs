@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Akka;
 using Akka.Actor;
 using Akka.Configuration;
@@ -172,8 +171,7 @@ public sealed class AkkaKvReadJournal : IPersistenceIdsQuery, ICurrentPersistenc
 }
 
 /// <summary>Creates the read journal of an actor system. Called by Akka.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class AkkaKvReadJournalProvider(ExtendedActorSystem system, Config config) : IReadJournalProvider
+internal sealed class AkkaKvReadJournalProvider(ExtendedActorSystem system, Config config) : IReadJournalProvider
 {
     /// <inheritdoc/>
     public IReadJournal GetReadJournal() => new AkkaKvReadJournal(system, config);

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
@@ -18,8 +17,7 @@ namespace AkkaKv.Protocol;
 /// written.</para>
 /// <para>The events of one <c>PersistAll</c> call are atomic: a recovery replays all of them or none. Pending events are batched.</para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class AkkaKvJournal : AsyncWriteJournal
+internal sealed class AkkaKvJournal : AsyncWriteJournal
 {
     /// <summary>Space reserved for a row's fields other than its events.</summary>
     private const int RowOverheadBytes = 128;

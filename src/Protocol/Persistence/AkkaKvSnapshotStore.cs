@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Persistence;
@@ -12,8 +11,7 @@ namespace AkkaKv.Protocol;
 /// Saving a snapshot that does not fit in a row fails with <see cref="RowTooLargeException"/>. The store keeps each actor's latest
 /// snapshots (the <c>snapshots</c> setting) and deletes older ones automatically. A failed save never removes an existing snapshot.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class AkkaKvSnapshotStore : SnapshotStore
+internal sealed class AkkaKvSnapshotStore : SnapshotStore
 {
     private readonly PayloadCodec _payloads;
     private readonly IKeyValueStore _store;

@@ -1,14 +1,10 @@
-using System.ComponentModel;
-
 namespace AkkaKv.Protocol;
 
 /// <summary>
 /// The keys in which nodes keep their own state: transactions, backups, restores, repair jobs, and the sharding state of those jobs.
 /// Clients cannot write these keys. Those that the nodes actually use are also hidden (<see cref="IsInternal"/>).
 /// </summary>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ReservedKeys
+internal static class ReservedKeys
 {
     internal static ReadOnlySpan<byte> TransactionPrefix => "\0akkakv/txn/"u8;
 

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Net.Security;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
@@ -25,8 +24,7 @@ namespace AkkaKv.Protocol;
 /// <para>A node replaces its certificate and CAs when their files change. Each handshake uses the ones that are current when it starts,
 /// and established connections are not affected.</para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PeerTls
+internal sealed class PeerTls
 {
     /// <summary>The intermediate CA certificates that were loaded from the same file as each certificate.</summary>
     private static readonly ConditionalWeakTable<X509Certificate2, X509Certificate2Collection> Intermediates = [];

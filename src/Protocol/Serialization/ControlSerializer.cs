@@ -1,5 +1,4 @@
 using System.Collections.Frozen;
-using System.ComponentModel;
 using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Serialization;
@@ -20,9 +19,7 @@ namespace AkkaKv.Protocol;
 /// <para>Akka's <see cref="HyperionSerializer"/> does the work but is not registered with the actor system, because under its own ID it
 /// would accept any type that a peer names.</para>
 /// </remarks>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ControlSerializer : Serializer
+internal sealed class ControlSerializer : Serializer
 {
     /// <summary>The serializer's ID on the wire. Akka reserves IDs up to 100.</summary>
     public const int SerializerId = 4712;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Globalization;
 using System.Runtime.Serialization;
 using Akka.Actor;
@@ -10,9 +9,7 @@ namespace AkkaKv.Protocol;
 /// An Akka serializer for <see cref="ProtocolCodec"/>. The manifest is the numeric message kind, which keeps envelopes small and remains
 /// valid if a type is renamed.
 /// </summary>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ProtocolSerializer : SerializerWithStringManifest
+internal sealed class ProtocolSerializer : SerializerWithStringManifest
 {
     /// <summary>The serializer's ID on the wire. Akka reserves IDs up to 100.</summary>
     public const int SerializerId = 4711;

@@ -84,7 +84,7 @@ public sealed class DevRedisTests : IDisposable
         var plan = NewPlan() with { Redis = DevRedis.Choose(NewPlan(), option), Settings = settings };
         DevPreflight.Run(plan);
         foreach (var node in plan.Nodes) Directory.CreateDirectory(node.DataDirectory);
-        return [.. plan.Nodes.Select(node => NodeSettings.FromFile(node.ConfigPath).Redis is { } redis ? $"{redis.Host}:{redis.Port}" : "off")];
+        return [.. plan.Nodes.Select(node => NodeSettings.FromFile(node.ConfigPath).RedisAddress is { } redis ? $"{redis.Host}:{redis.Port}" : "off")];
     }
 
     private sealed class StoppedNode(NodePlan plan) : LocalNode(plan)

@@ -13,7 +13,7 @@ public sealed class CacheConflictPolicyTests
         await using var cluster = await InProcessCluster.StartAsync(
             1, """cluster.conflicts.keep-concurrent = ["cache/"], limits { siblings-warn = 3, siblings = 4 }, request.timeout = 30s""");
         // The clock stands still, so all values are set in the same millisecond.
-        var cache = new AkkaKvDistributedCache(cluster.Client, "cache/", new FakeTimeProvider(DateTimeOffset.UtcNow));
+        var cache = new ClusterCache(cluster.Client, "cache/", new FakeTimeProvider(DateTimeOffset.UtcNow));
 
         for (var value = 0; value < 10; value++)
         {

@@ -22,45 +22,44 @@ public class ClientTests
 
         await using var client = AkkaKvClient.Connect(contacts, new AkkaKvClientOptions { Timeout = Limit });
         var written = await client.PutAsync("name", "john");
-        var found = await client.GetAsync("name");
-        Assert.Equal("john", Encoding.UTF8.GetString(found!.Value.Span));
+        var found = Assert.IsType<Found>(await client.SendAsync(new Get("name")));
+        Assert.Equal("john", Encoding.UTF8.GetString(found.Value.Span));
         Assert.Equal(written.Version, found.Version);
 
         // Two writes with the same context are concurrent. A read returns both, and a write with that read's context replaces both.
-        await client.PutAsync(new Put("name", "jane") { Context = found.Context });
-        await client.PutAsync(new Put("name", "jack") { Context = found.Context });
-        var siblings = await client.GetAsync("name");
-        Assert.Equal(["jack", "jane"], siblings!.Versions.Select(version => Encoding.UTF8.GetString(version.Value.Span)).Order());
-        await client.PutAsync(new Put("name", "both") { Context = siblings.Context });
-        Assert.Equal("both", Encoding.UTF8.GetString((await client.GetAsync("name"))!.Value.Span));
+        await client.PutAsync("name", "jane", new AkkaKvWriteOptions { Context = found.Context });
+        await client.PutAsync("name", "jack", new AkkaKvWriteOptions { Context = found.Context });
+        var entry = await client.GetEntryAsync<string>("name");
+        Assert.Equal(["jack", "jane"], entry.Siblings.Order());
+        await client.PutAsync("name", "both", new AkkaKvWriteOptions { Context = entry.Context });
+        Assert.Equal("both", await client.GetValueAsync<string>("name"));
 
         await client.DeleteAsync("name");
-        Assert.Null(await client.GetAsync("name"));
+        Assert.Null(await client.GetValueAsync<string>("name"));
 
         var stale = new Put("name", "late") { Condition = new WriteCondition(WriteConditionKind.ETagIs, found.ETag) };
         Assert.IsType<PreconditionFailed>(await client.SendAsync(stale));
         Assert.IsType<KeyTooLarge>(await client.SendAsync(new Get(new byte[1025])));
         Assert.IsType<ValueTooLarge>(await client.SendAsync(new Put("large"u8.ToArray(), new byte[1024 * 1024 + 1])));
-        var refused = await Assert.ThrowsAsync<AkkaKvException>(() => client.PutAsync(new Put("name", "x") { Context = new byte[30] }));
-        Assert.IsType<BadContext>(refused.Failure);
+        Assert.IsType<BadContext>(await client.SendAsync(new Put("name", "x") { Context = new byte[30] }));
 
         // No node rejects requests at this concurrency, however slow the machine is.
         var atOnce = new ParallelOptions { MaxDegreeOfParallelism = 200 };
         await Parallel.ForEachAsync(Enumerable.Range(0, 2000), atOnce, async (i, _) => await client.PutAsync($"key-{i}", $"value-{i}", CancellationToken.None));
         await Parallel.ForEachAsync(Enumerable.Range(0, 2000), atOnce, async (i, _) =>
-            Assert.Equal($"value-{i}", Encoding.UTF8.GetString((await client.GetAsync($"key-{i}", CancellationToken.None))!.Value.Span)));
+            Assert.Equal($"value-{i}", await client.GetValueAsync<string>($"key-{i}", CancellationToken.None)));
     }
 
     [Fact]
     public async Task Client_without_a_node_should_report_that_on_timeout()
     {
         var nobody = ProcessCluster.FreePorts(1)[0].ToString(CultureInfo.InvariantCulture);
-        await using var client = AkkaKvClient.Connect($"127.0.0.1:{nobody}");
+        await using var client = AkkaKvClient.Connect([$"127.0.0.1:{nobody}"], new AkkaKvClientOptions());
         var put = new Put("name", "john") { Timeout = TimeSpan.FromMilliseconds(200) };
         Assert.IsType<RequestTimeout>(await client.SendAsync(put));
         using var cancelled = new CancellationTokenSource();
         await cancelled.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => client.GetAsync("name", cancelled.Token));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => client.SendAsync(new Get("name"), cancelled.Token));
     }
 
     /// <summary>An actor in an application's actor system uses the client and pipes the responses to itself.</summary>
@@ -84,7 +83,7 @@ public class ClientTests
         public Greeter(AkkaKvClient client, TaskCompletionSource<string> greeting)
         {
             Receive<string>(name => client.PutAsync("greeting", $"Hello, {name}").PipeTo(Self));
-            Receive<Written>(_ => client.GetAsync("greeting").PipeTo(Self));
+            Receive<Written>(_ => client.SendAsync(new Get("greeting")).PipeTo(Self));
             Receive<Found>(found => greeting.SetResult(Encoding.UTF8.GetString(found.Value.Span)));
             Receive<Status.Failure>(failure => greeting.SetException(failure.Cause));
         }

@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json;
 using AkkaKv.Protocol;
 
@@ -79,8 +78,7 @@ public class DiskTests
         for (var key = 0; key < Keys; key++) await client.PutAsync($"key-{key}", value);
     }
 
-    private static async Task<string?> ReadAsync(AkkaKvClient client, int key) =>
-        await client.GetAsync($"key-{key}") is { } found ? Encoding.UTF8.GetString(found.Value.Span) : null;
+    private static Task<string?> ReadAsync(AkkaKvClient client, int key) => client.GetValueAsync<string>($"key-{key}");
 
     private static async Task<bool> IsRememberedAsync(ProcessCluster cluster, string replica, long synced)
     {

@@ -50,7 +50,7 @@ public class KillTests
         await using var client = AkkaKvClient.Connect(cluster.Contacts, new AkkaKvClientOptions { Timeout = TimeSpan.FromSeconds(30) });
         var large = new byte[1024 * 1024];
         new Random(1).NextBytes(large);
-        await client.PutAsync("large"u8.ToArray(), large);
+        await client.PutAsync("large", large);
 
         for (var i = 0; i < 200; i++)
         {
@@ -58,14 +58,9 @@ public class KillTests
             await client.PutAsync($"key-{i}", $"value-{i}");
         }
 
-        for (var i = 0; i < 200; i++)
-        {
-            var found = await client.GetAsync($"key-{i}");
-            Assert.Equal($"value-{i}", System.Text.Encoding.UTF8.GetString(found!.Value.Span));
-        }
-
-        Assert.True((await client.GetAsync("large"))!.Value.Span.SequenceEqual(large));
-        Assert.Null(await client.GetAsync("never written"));
+        for (var i = 0; i < 200; i++) Assert.Equal($"value-{i}", await client.GetValueAsync<string>($"key-{i}"));
+        Assert.Equal(large, await client.GetValueAsync<byte[]>("large"));
+        Assert.Null(await client.GetValueAsync<string>("never written"));
     }
 
     /// <summary>The import reads ahead before it writes, so feeding it does not prove that it has begun.</summary>

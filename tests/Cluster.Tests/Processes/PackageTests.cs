@@ -112,12 +112,11 @@ public sealed class PackageTests(BuiltRelease release) : IClassFixture<BuiltRele
         await Command.RunAsync(folder.Path, "dotnet", "tool", "install", "AkkaKv.Cli", "--tool-path", "tool", "--source", packages);
         Assert.Matches(@"^0\.\d+\.\d+\+[0-9a-f]{40}\s*$", await Command.RunAsync(folder.Path, folder["tool/akkakv"], "--version"));
 
-        // Servers: the engine alone, a node in a host, the clients with and without Akka.
-        Assert.StartsWith("red blue", await RunAsync(folder, "server", "net11.0", ["AkkaKv.Node", "AkkaKv.Hosting", "AkkaKv.Storage"], """"
+        // Servers: the engine alone, and a node in a host with a client.
+        Assert.StartsWith("red blue", await RunAsync(folder, "server", ["AkkaKv.Node", "AkkaKv.Hosting", "AkkaKv.Storage"], """"
             using System.Text;
             using AkkaKv;
             using AkkaKv.Node;
-            using AkkaKv.Protocol;
             using AkkaKv.Storage;
 
             await using (LsmStore store = LsmStore.Open(Path.Combine(args[0], "store"), new StorageOptions(), LocalFileSystem.Instance))
@@ -139,14 +138,16 @@ public sealed class PackageTests(BuiltRelease release) : IClassFixture<BuiltRele
             await node.WhenServing;
             var patience = TimeSpan.FromMinutes(1);
             await using (var kv = AkkaKvCluster.Connect(new AkkaKvOptions { Endpoints = [node.HttpAddress.ToString()], Timeout = patience }))
+            {
                 await kv.PutAsync("plum", "blue");
-            await using (var kv = AkkaKvClient.Connect([$"127.0.0.1:{args[1]}"], new AkkaKvClientOptions { Timeout = patience }))
                 Console.Write(await kv.GetValueAsync<string>("plum"));
+            }
+
             await node.StopAsync();
             """", LoopbackPorts.Reserve().ToString(CultureInfo.InvariantCulture)), StringComparison.Ordinal);
 
         // An application without Akka, and its tests.
-        Assert.Equal("2 siblings", await RunAsync(folder, "application", "net11.0", ["AkkaKv.Testing"], """
+        Assert.Equal("2 siblings", await RunAsync(folder, "application", ["AkkaKv.Testing"], """
             using AkkaKv;
             using AkkaKv.Testing;
             using Microsoft.Extensions.DependencyInjection;
@@ -159,35 +160,30 @@ public sealed class PackageTests(BuiltRelease release) : IClassFixture<BuiltRele
         Assert.Empty(Directory.EnumerateFiles(folder["application"], "Akka.dll", SearchOption.AllDirectories));
 
         // The resource model of an Aspire app host.
-        Assert.Equal("{kv.bindings.n1.url}", await RunAsync(folder, "apphost", "net11.0", ["AkkaKv.Aspire.Hosting"], """
+        Assert.Equal("{kv.bindings.n1.url}", await RunAsync(folder, "apphost", ["AkkaKv.Aspire.Hosting"], """
             using Aspire.Hosting;
 
             Console.Write(DistributedApplication.CreateBuilder().AddAkkaKv("kv", nodes: 1).Resource.ConnectionStringExpression.ValueExpression);
             """));
     }
 
-    /// <summary>The application has the language version and the runtime of its framework.</summary>
-    [Theory]
-    [InlineData(8)]
-    [InlineData(10)]
-    public async Task Client_packages_should_run_on_an_earlier_runtime(int version)
+    [Fact]
+    public async Task Client_packages_should_work_with_a_cluster()
     {
         using var folder = new TemporaryFolder();
         await using var cluster = await ProcessCluster.StartAsync("""akkakv.cluster.consistency.strong = ["lock/"]""");
         string[] clientPackages = ["AkkaKv.Hosting", "AkkaKv.DistributedLock", "AkkaKv.Testing"];
-        Assert.Equal($".NET {version}: (1, a) john locked", await RunAsync(folder, "previous", $"net{version}.0", clientPackages, """
+        Assert.Equal("(1, a) john locked", await RunAsync(folder, "client", clientPackages, """
             using AkkaKv;
             using AkkaKv.DistributedLock;
-            using AkkaKv.Protocol;
 
             var timeout = TimeSpan.FromMinutes(1);
             await using var kv = AkkaKvCluster.Connect(new AkkaKvOptions { Endpoints = [args[1]], Timeout = timeout });
             await kv.PutAsync("pair", (1, "a"), new AkkaKvWriteOptions { Timeout = timeout });
             await kv.PutManyAsync(new Dictionary<string, string> { ["name"] = "john" });
-            await using var akka = AkkaKvClient.Connect([args[2]], new AkkaKvClientOptions { Timeout = timeout });
-            Console.Write($".NET {Environment.Version.Major}: {await kv.GetValueAsync<(int, string)>("pair")} {await akka.GetValueAsync<string>("name")}");
+            Console.Write($"{await kv.GetValueAsync<(int, string)>("pair")} {await kv.GetValueAsync<string>("name")}");
             await using (await new AkkaKvLockProvider(kv, "lock/").CreateLock("job").AcquireAsync()) Console.Write(" locked");
-            """, cluster.AddressOf(0).ToString(), cluster.Contacts[0]));
+            """, cluster.AddressOf(0).ToString()));
     }
 
     private async Task ExtractArchiveAsync(TemporaryFolder folder)
@@ -200,7 +196,7 @@ public sealed class PackageTests(BuiltRelease release) : IClassFixture<BuiltRele
 
     /// <summary>Runs a program over installed packages, and returns what it printed. Its first argument is a folder for its data.</summary>
     private async Task<string> RunAsync(
-        TemporaryFolder folder, string name, string framework, string[] packages, string program, params string[] arguments)
+        TemporaryFolder folder, string name, string[] packages, string program, params string[] arguments)
     {
         // Restore dependencies from the machine's cache, but keep the new packages out of it.
         var cache = Environment.GetEnvironmentVariable("NUGET_PACKAGES") ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".nuget", "packages");
@@ -209,8 +205,7 @@ public sealed class PackageTests(BuiltRelease release) : IClassFixture<BuiltRele
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>
                 <OutputType>Exe</OutputType>
-                <TargetFramework>{framework}</TargetFramework>
-                <SelfContained Condition="'{framework}' != 'net11.0'">true</SelfContained>
+                <TargetFramework>net11.0</TargetFramework>
                 <ImplicitUsings>enable</ImplicitUsings>
                 <RestoreAdditionalProjectSources>{release.Packages}</RestoreAdditionalProjectSources>
                 <RestorePackagesPath>{folder["cache"]}</RestorePackagesPath>

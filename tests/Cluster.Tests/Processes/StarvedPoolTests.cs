@@ -34,7 +34,7 @@ public sealed class StarvedPoolTests
         await cluster.KillAsync(0);
         WithStarvedPool(() =>
         {
-            var cache = new AkkaKvDistributedCache(Connect(TimeSpan.FromMilliseconds(200), usesOnlyHttp: false));
+            var cache = new ClusterCache(Connect(TimeSpan.FromMilliseconds(200), usesOnlyHttp: false), "", time: null);
             Assert.True(Assert.ThrowsAny<AkkaKvException>(() => cache.Get("session")).IsTransient);
         });
         foreach (var client in clients) await client.DisposeAsync();
@@ -54,7 +54,7 @@ public sealed class StarvedPoolTests
     private static void UseCache(IAkkaKvClient client)
     {
         var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
-        var cache = new AkkaKvDistributedCache(client, "web/", time);
+        var cache = new ClusterCache(client, "web/", time);
         cache.SetString("session", "ann", new DistributedCacheEntryOptions { SlidingExpiration = TimeSpan.FromMinutes(20) });
         time.Advance(TimeSpan.FromMinutes(15));
         cache.Refresh("session");

@@ -28,7 +28,7 @@ public sealed class ActorAccessTests(SharedCluster shared)
         await using var client = AkkaKvClient.Create(Sys, [$"127.0.0.1:{shared.Cluster[0].Port}"], new() { Timeout = Eventually.Limit });
         await AssertLocalAccessAsync(await AkkaKvActor.StartAsync(Sys, client));
         Assert.Equal(_prefix, (await client.PutAsync(_prefix, "direct")).KeyText);
-        Assert.Equal(_prefix, (await client.GetAsync(_prefix))!.KeyText);
+        Assert.Equal(_prefix, (await client.SendAsync(new Get(_prefix))).KeyText);
     }
 
     [Fact]

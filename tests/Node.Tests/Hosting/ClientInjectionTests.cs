@@ -118,7 +118,7 @@ public sealed class ClientInjectionTests(SharedCluster shared)
 
         await using var kv = AkkaKvCluster.Connect(new AkkaKvOptions { Endpoints = [shared.Http.Address.ToString()], Timeout = Eventually.Limit });
         await kv.PutAsync("injected/traced", "1");
-        Assert.False(await kv.TryAddAsync("injected/traced", "2"));
+        Assert.False(await kv.PutIfAbsentAsync("injected/traced", "2"));
         await kv.GetManyAsync<string>(["injected/traced", "injected/none"]);
         await Assert.ThrowsAnyAsync<Exception>(() => kv.PutAsync("injected/traced", new byte[1024 * 1024 + 1]));
 

@@ -10,8 +10,6 @@ namespace AkkaKv.Node.Tests;
 [Collection(SharedCluster.Name)]
 public sealed class ClientTests(SharedCluster shared) : IAsyncLifetime
 {
-    private static readonly CancellationToken None = CancellationToken.None;
-
     private AkkaKvClient? _client;
 
     private AkkaKvClient Client => _client!;
@@ -30,14 +28,14 @@ public sealed class ClientTests(SharedCluster shared) : IAsyncLifetime
     public async Task Several_keys_should_be_written_and_read_each_with_its_own_reply_in_order()
     {
         var values = Enumerable.Range(0, 300).ToDictionary(i => $"client-{i}", i => $"value-{i}");
-        var written = await Client.MultiPutAsync(values, None);
+        var written = await SendAllAsync(new MultiPut([.. values.Select(pair => new Put(pair.Key, pair.Value))]));
         Assert.Equal((300, 0), (written.Replies.OfType<Written>().Count(), written.Failures));
 
-        var found = await Client.MultiGetAsync(values.Keys.Append("client-none"), None);
+        var found = await SendAllAsync(new MultiGet([.. values.Keys.Append("client-none").Select(key => new Get(key))]));
         Assert.Equal(values.Values, found.Replies.OfType<Found>().Select(one => Encoding.UTF8.GetString(one.Value.Span)));
         Assert.IsType<NotFound>(found.Replies[^1]);
 
-        var mixed = await Client.MultiPutAsync(new MultiPut(
+        var mixed = await SendAllAsync(new MultiPut(
         [
             new Delete("client-0"),
             new Put("client-1", "x") { Condition = new WriteCondition(WriteConditionKind.DoesNotExist) },
@@ -46,19 +44,20 @@ public sealed class ClientTests(SharedCluster shared) : IAsyncLifetime
         Assert.IsType<Deleted>(mixed.Replies[0]);
         Assert.IsType<PreconditionFailed>(mixed.Replies[1]);
         Assert.IsType<ValueTooLarge>(mixed.Replies[2]);
-        var tooMany = await Assert.ThrowsAsync<AkkaKvException>(() => Client.MultiGetAsync(Enumerable.Repeat("client-0", 1001), None));
-        Assert.IsType<TooManyEntries>(tooMany.Failure);
+        Assert.IsType<TooManyEntries>(await Client.SendAsync(new MultiGet([.. Enumerable.Repeat(new Get("client-0"), 1001)])));
+
+        async Task<MultiReply> SendAllAsync(MultiRequest request) => Assert.IsType<MultiReply>(await Client.SendAsync(request));
     }
 
     [Fact]
     public async Task Caller_should_be_able_to_reuse_its_buffers_when_the_call_returns()
     {
         var (key, value) = ("client-memory"u8.ToArray(), "before"u8.ToArray());
-        var put = Client.PutAsync(key, value, None);
+        var put = Client.SendAsync(new Put(key, value));
         key.AsSpan().Clear();
         value.AsSpan().Clear();
-        await put;
-        Assert.Equal("before"u8.ToArray(), (await Client.GetAsync("client-memory"))!.Value.ToArray());
+        Assert.IsType<Written>(await put);
+        Assert.Equal("before", await Client.GetValueAsync<string>("client-memory"));
     }
 
     [Fact]
@@ -75,7 +74,7 @@ public sealed class ClientTests(SharedCluster shared) : IAsyncLifetime
     public async Task Cache_should_set_get_refresh_and_remove()
     {
         var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
-        var cache = new AkkaKvDistributedCache(Client, "cache-plain/", time);
+        var cache = new ClusterCache(Client, "cache-plain/", time);
         Assert.Null(await cache.GetAsync("k"));
         await cache.SetAsync("k", [1, 2], new DistributedCacheEntryOptions());
         Assert.Equal([1, 2], await cache.GetAsync("k"));
@@ -99,7 +98,7 @@ public sealed class ClientTests(SharedCluster shared) : IAsyncLifetime
         // The read must not wait for the rewrite to fail.
         await using var client = AkkaKvClient.Connect([contact], new AkkaKvClientOptions { Timeout = 10 * Eventually.Limit });
         var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
-        var cache = new AkkaKvDistributedCache(client, "sessions/", time);
+        var cache = new ClusterCache(client, "sessions/", time);
         await cache.SetAsync("ann", [1], new DistributedCacheEntryOptions { SlidingExpiration = TimeSpan.FromMinutes(4) });
         await cluster[1].StopAsync();
 
@@ -119,7 +118,7 @@ public sealed class ClientTests(SharedCluster shared) : IAsyncLifetime
     public async Task Cache_entry_should_honor_absolute_and_sliding_expiration()
     {
         var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
-        var cache = new AkkaKvDistributedCache(Client, "cache-expiry/", time);
+        var cache = new ClusterCache(Client, "cache-expiry/", time);
         await cache.SetAsync("absolute", [1], new DistributedCacheEntryOptions { AbsoluteExpirationRelativeToNow = TimeSpan.FromMinutes(10) });
         await cache.SetAsync("sliding", [2], new DistributedCacheEntryOptions
         {

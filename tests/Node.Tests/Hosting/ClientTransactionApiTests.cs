@@ -49,7 +49,7 @@ public sealed class ClientTransactionApiTests
             tx.Put("s/a", (await tx.GetValueAsync<long>("s/a") ?? 0) + 1);
             kv.FailNext(new RequestTimeout(0, 0), takesEffect: true);
         }));
-        await kv.TransactAsync(timeout.Transaction!);
+        await kv.RetryAsync(timeout);
         Assert.Equal(1, await kv.GetValueAsync<long>("s/a"));
     }
 

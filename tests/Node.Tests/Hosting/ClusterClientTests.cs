@@ -49,8 +49,8 @@ public sealed class ClusterClientTests(SharedCluster shared) : IAsyncLifetime
         var none = await Kv.GetEntryAsync<string>("surface/none");
         Assert.Equal((false, null, "", 0), (none.Exists, none.Value, none.ETag, none.Siblings.Count));
 
-        Assert.True(await Kv.TryAddAsync("surface/none", "first"));
-        Assert.False(await Kv.TryAddAsync("surface/none", "second"));
+        Assert.True(await Kv.PutIfAbsentAsync("surface/none", "first"));
+        Assert.False(await Kv.PutIfAbsentAsync("surface/none", "second"));
         Assert.Equal("first", await Kv.GetValueAsync<string>("surface/none"));
         await Kv.DeleteAsync("surface/none");
         Assert.Null(await Kv.GetValueAsync<string>("surface/none"));
@@ -155,7 +155,7 @@ public sealed class ClusterClientTests(SharedCluster shared) : IAsyncLifetime
         Assert.IsType<ValueTooLarge>(large.Failure);
         await Assert.ThrowsAsync<ArgumentNullException>(() => Kv.PutAsync<string?>("surface/wrong", null));
         await Assert.ThrowsAsync<ArgumentException>(() => Kv.PutAsync("surface/wrong", Kv.GetValueAsync<string>("surface/wrong")));
-        await Assert.ThrowsAsync<ArgumentException>(() => Kv.TryAddAsync("surface/wrong", "1", new() { IfMatch = "1" }));
+        await Assert.ThrowsAsync<ArgumentException>(() => Kv.PutIfAbsentAsync("surface/wrong", "1", new() { IfMatch = "1" }));
         await Assert.ThrowsAsync<ArgumentException>(() => Kv.DeleteAsync("surface/wrong", new() { TimeToLive = TimeSpan.FromHours(1) }));
         Assert.Throws<InvalidOperationException>(() => Kv.Options.Timeout = TimeSpan.FromSeconds(1));
         Assert.Throws<ArgumentException>(() => AkkaKvCluster.Connect());
@@ -177,11 +177,11 @@ public sealed class ClusterClientTests(SharedCluster shared) : IAsyncLifetime
     [Fact]
     public async Task Client_over_akka_should_have_the_same_methods()
     {
-        await using var akka = AkkaKvClient.Connect(FormattableString.Invariant($"127.0.0.1:{shared.Cluster[0].Port}"));
-        IAkkaKvClient client = akka;
+        var contact = FormattableString.Invariant($"127.0.0.1:{shared.Cluster[0].Port}");
+        await using var client = AkkaKvClient.Connect([contact], new AkkaKvClientOptions());
         await client.PutAsync("surface/akka", new User("john", []));
-        Assert.Equal("john", (await akka.GetValueAsync<User>("surface/akka"))!.Name);
-        Assert.Equal(FormattableString.Invariant($"127.0.0.1:{shared.Cluster[0].Port}"), client.Options.Endpoints.Single());
+        Assert.Equal("john", (await client.GetValueAsync<User>("surface/akka"))!.Name);
+        Assert.Equal(contact, client.Options.Endpoints.Single());
     }
 
     private sealed record User(string Name, string[] Tags);

@@ -31,9 +31,9 @@ public sealed class InMemoryAkkaKvTests(SharedCluster shared)
         {
             await kv.DeleteAsync("name");
             kv.FailNext(new RequestTimeout(0, 2), takesEffect);
-            var timeout = await Assert.ThrowsAsync<AkkaKvTimeoutException>(() => kv.TryAddAsync("name", "john"));
+            var timeout = await Assert.ThrowsAsync<AkkaKvTimeoutException>(() => kv.PutIfAbsentAsync("name", "john"));
             Assert.Equal(takesEffect, (await kv.GetEntryAsync<string>("name")).Exists);
-            Assert.IsType<Written>(await kv.SendAsync(timeout.Repetition!));
+            Assert.IsType<Written>(await kv.SendAsync(timeout.Retry!));
             Assert.Equal("john", await kv.GetValueAsync<string>("name"));
         }
     }
@@ -46,7 +46,7 @@ public sealed class InMemoryAkkaKvTests(SharedCluster shared)
         kv.FailNext(new RequestTimeout(0, 2), takesEffect: true);
         var timeout = await Assert.ThrowsAsync<AkkaKvTimeoutException>(() => kv.AddAsync("visits"));
         Assert.Equal(8, await kv.AddAsync("visits", 2));
-        Assert.Equal(6, Assert.IsType<Added>(await kv.SendAsync(timeout.Repetition!)).Number);
+        Assert.Equal(6, Assert.IsType<Added>(await kv.SendAsync(timeout.Retry!)).Number);
         Assert.Equal(8, await kv.GetValueAsync<long>("visits"));
 
         await kv.PutAsync("visits", "many");
@@ -65,7 +65,7 @@ public sealed class InMemoryAkkaKvTests(SharedCluster shared)
         Assert.Equal(2, await kv.GetValueAsync<int>("session"));
         time.Advance(TimeSpan.FromMinutes(1));
         Assert.False((await kv.GetEntryAsync<int>("session")).Exists);
-        Assert.True(await kv.TryAddAsync("session", "1"));
+        Assert.True(await kv.PutIfAbsentAsync("session", "1"));
     }
 
     [Fact]
@@ -123,7 +123,7 @@ public sealed class InMemoryAkkaKvTests(SharedCluster shared)
                 };
                 answers.Add(await AnswerAsync(async () => choice switch
                 {
-                    3 => (await kv.TryAddAsync(key, value)).ToString(),
+                    3 => (await kv.PutIfAbsentAsync(key, value)).ToString(),
                     4 => (await kv.DeleteAsync(key, options)).UnseenReplaced.ToString(CultureInfo.InvariantCulture),
                     5 => await kv.UpdateAsync<string>(key, text => $"{text?.Length} {value}", (one, other) => one + other),
                     _ => (await kv.PutAsync(key, value, options)).UnseenReplaced.ToString(CultureInfo.InvariantCulture),

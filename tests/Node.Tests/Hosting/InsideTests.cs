@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Hosting;
+using AkkaKv.Hosting;
 using AkkaKv.Protocol;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -41,7 +42,7 @@ public sealed class InsideTests(SharedCluster shared)
         {
             using var host = HostOf(directory["alone"], "alone");
             await host.StartAsync();
-            var router = await host.Services.GetRequiredService<IRequiredActor<KvRouter>>().GetAsync();
+            var router = await host.Services.GetRequiredService<IRequiredActor<AkkaKvActor>>().GetAsync();
             await Eventually.HoldsAsync(
                 async () => await router.Ask<ClientReply>(new Get("k"), Eventually.Limit) is not NotReady, "the node in the host serves");
 

@@ -17,7 +17,7 @@ public sealed class DataCenterFailoverTests
         string[] endpoints = [west.Running.HttpAddress.ToString(), east.Running.HttpAddress.ToString()];
         await using var direct = AkkaKvCluster.Connect(endpoints[0]);
         await using var http = AkkaKvCluster.Connect(new AkkaKvOptions { Endpoints = endpoints, DisableDirectConnections = true });
-        await using var akka = AkkaKvClient.Connect($"127.0.0.1:{west.Port}");
+        await using var akka = AkkaKvClient.Connect([$"127.0.0.1:{west.Port}"], new AkkaKvClientOptions());
         IAkkaKvClient[] clients = [direct, http, akka];
         await AllUseAsync("west");
         // The version names the coordinator. The list of replicas does not, because east can sync a write before west does.

@@ -10,7 +10,7 @@ public sealed class RedisRuleTests
     [InlineData("r", ConflictPolicy.Siblings, "has no consistency rule")]
     [InlineData("redis/", ConflictPolicy.BecomingStrong, "is not in effect yet")]
     [InlineData("redis/", ConflictPolicy.NearlyStrong, "is not in effect yet")]
-    public async Task Commands_on_keys_should_be_refused_until_the_rule_is_in_effect(string prefix, ConflictPolicy policy, string reason)
+    internal async Task Commands_on_keys_should_be_refused_until_the_rule_is_in_effect(string prefix, ConflictPolicy policy, string reason)
     {
         await using var node = await LoneListener.StartAsync();
         node.UseRule(new RuleDeclaration(prefix, policy));

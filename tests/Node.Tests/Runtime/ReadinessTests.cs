@@ -154,7 +154,7 @@ public sealed class ReadinessTests : IDisposable
     [InlineData(MovePhase.Pending, false, false)]
     [InlineData(MovePhase.Moved, true, false)]
     [InlineData(MovePhase.Moved, false, true)]
-    public void Replacement_should_not_wait_for_an_unreachable_data_center(MovePhase phase, bool isRemoteReachable, bool isReady)
+    internal void Replacement_should_not_wait_for_an_unreachable_data_center(MovePhase phase, bool isRemoteReachable, bool isReady)
     {
         var members = _node.Document.Members;
         var lost = members[0] with { ReplicaId = new ReplicaId(0x1111), State = RingMemberState.Lost };

@@ -36,7 +36,7 @@ public sealed class CertificateRenewalTests : IDisposable
         // Both clients trust the node, so only the node's CA file decides which of them can connect.
         await using (var trusted = Connect(node, _new, Eventually.Limit)) await trusted.PutAsync("key", "value");
         await using (var former = Connect(node, _old, TimeSpan.FromSeconds(1)))
-            await Assert.ThrowsAsync<AkkaKvException>(() => former.PutAsync("key", "value"));
+            await Assert.ThrowsAnyAsync<AkkaKvException>(() => former.PutAsync("key", "value"));
 
         volume.Update((_new.Write("third").Certificate, _new.Write("unrelated").Key), _new);
         await Eventually.HoldsAsync(
@@ -70,7 +70,7 @@ public sealed class CertificateRenewalTests : IDisposable
         await n2.StopAsync();
         await n2.StartAndServeAsync();
         await using var client = Connect(n1, _new, Eventually.Limit);
-        await client.PutAsync(new Put("key", "value") { W = Consistency.All });
+        Assert.IsType<Written>(await client.SendAsync(new Put("key", "value") { W = Consistency.All }));
     }
 
     [Fact]

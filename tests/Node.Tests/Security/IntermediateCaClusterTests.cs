@@ -29,12 +29,12 @@ public sealed class IntermediateCaClusterTests
         string[] contacts = [$"127.0.0.1:{cluster[0].Port}"];
         await using var member = AkkaKvClient.Connect(
             contacts, new AkkaKvClientOptions { Timeout = Eventually.Limit, Tls = new PeerTls(own.Peer("member").Certificate, trusted, []) });
-        Assert.NotNull(await member.GetAsync("name"));
+        Assert.IsType<Found>(await member.SendAsync(new Get("name")));
 
         // This client trusts the root, so only the node can be the one that refuses.
         var stranger = sibling.Peer("stranger");
         await using var outsider = AkkaKvClient.Connect(contacts, new AkkaKvClientOptions { Timeout = TimeSpan.FromSeconds(2), Tls = stranger });
-        await Assert.ThrowsAsync<AkkaKvException>(() => outsider.GetAsync("name"));
+        await Assert.ThrowsAnyAsync<AkkaKvException>(() => outsider.GetValueAsync<string>("name"));
         var node = cluster[0].Running.Parts.Context.Settings.Security.Remote!;
         Assert.True(stranger.Accepts(node.Certificate, out var reason), reason);
         Assert.False(node.Accepts(stranger.Certificate, out reason));

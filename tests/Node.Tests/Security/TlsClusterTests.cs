@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
-using System.Text;
 using Akka.Actor;
 using Akka.Event;
 using AkkaKv.Protocol;
@@ -57,7 +56,7 @@ public sealed class TlsClusterTests : IAsyncLifetime
         await using var client = AkkaKvClient.Connect(
             Contacts, new AkkaKvClientOptions { Timeout = Eventually.Limit, Tls = _own.Peer("client") });
         await client.PutAsync("name", "john");
-        Assert.Equal("john", Encoding.UTF8.GetString((await client.GetAsync("name"))!.Value.Span));
+        Assert.Equal("john", await client.GetValueAsync<string>("name"));
 
         using var handler = new SocketsHttpHandler();
         handler.SslOptions.CertificateChainPolicy =
@@ -141,7 +140,7 @@ public sealed class TlsClusterTests : IAsyncLifetime
 
         await using var client = AkkaKvClient.Connect(
             Contacts, new AkkaKvClientOptions { Timeout = Eventually.Limit, Tls = _own.Peer("client") });
-        await client.PutAsync(new Put("outlived", "it") { W = Consistency.All });
+        Assert.IsType<Written>(await client.SendAsync(new Put("outlived", "it") { W = Consistency.All }));
         Assert.False(node.WhenTerminated.IsCompleted);
         await Eventually.HoldsAsync(() => _log.Lines.Any(line => line.Contains("failed on channel", StringComparison.Ordinal)), "the failure is logged");
         Assert.DoesNotContain(_log.Lines, line => line.Contains("Exiting", StringComparison.Ordinal));
@@ -157,14 +156,14 @@ public sealed class TlsClusterTests : IAsyncLifetime
         await Garbage.SendAsync(random, [.. _cluster.Nodes.SelectMany(node => new[] { node.Port, node.Running.HttpAddress.Port })]);
         await using var client = AkkaKvClient.Connect(
             Contacts, new AkkaKvClientOptions { Timeout = Eventually.Limit, Tls = _own.Peer("client") });
-        await client.PutAsync(new Put("garbage", "survived") { W = Consistency.All });
-        Assert.Equal("survived", Encoding.UTF8.GetString((await client.GetAsync("garbage"))!.Value.Span));
+        Assert.IsType<Written>(await client.SendAsync(new Put("garbage", "survived") { W = Consistency.All }));
+        Assert.Equal("survived", await client.GetValueAsync<string>("garbage"));
     });
 
     private async Task RefusedAsync(AkkaKvClientOptions options)
     {
         await using var client = AkkaKvClient.Connect(Contacts, options);
-        await Assert.ThrowsAsync<AkkaKvException>(() => client.PutAsync("name", "mallory"));
+        await Assert.ThrowsAnyAsync<AkkaKvException>(() => client.PutAsync("name", "mallory"));
     }
 
     /// <summary>Completes when a node has rejected a connection.</summary>

@@ -67,7 +67,7 @@ internal static class Samples
             Cursor = Bytes("next"),
             Limit = 100,
             OmitsValues = true,
-            AllowsIncomplete = true,
+            AllowIncomplete = true,
             R = Consistency.Quorum,
             Timeout = TimeSpan.FromSeconds(5),
         },

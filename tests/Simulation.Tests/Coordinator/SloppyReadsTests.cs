@@ -31,7 +31,7 @@ public sealed class SloppyReadsTests
     [InlineData(RefusalReason.Rebuilding)]
     [InlineData(RefusalReason.Unconfirmed)]
     [InlineData(RefusalReason.Unreadable)]
-    public void Owner_without_its_data_should_be_no_evidence_of_absence(RefusalReason reason)
+    internal void Owner_without_its_data_should_be_no_evidence_of_absence(RefusalReason reason)
     {
         _responses["A"] = new ReplicaRefusal(reason, "");
 
@@ -50,7 +50,7 @@ public sealed class SloppyReadsTests
     [Theory]
     [InlineData(RefusalReason.Overloaded)]
     [InlineData(RefusalReason.Expired)]
-    public void Overloaded_owner_should_not_be_skipped(RefusalReason reason)
+    internal void Overloaded_owner_should_not_be_skipped(RefusalReason reason)
     {
         _responses["C"] = new ReplicaRefusal(reason, "");
 

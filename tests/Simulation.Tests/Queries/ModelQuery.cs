@@ -62,7 +62,7 @@ internal sealed class ModelQuery(Simulation simulation, QueryIndex query, IReadO
         _rows.AddRange(page.Rows);
         _isIncomplete |= page.IsIncomplete;
         if (page.Rows.Length > query.Limit) throw Fault("returned too many rows");
-        if (page.IsIncomplete && !query.AllowsIncomplete) throw Fault("returned an incomplete page");
+        if (page.IsIncomplete && !query.AllowIncomplete) throw Fault("returned an incomplete page");
         if (!page.Next.IsEmpty)
         {
             RequestPage(page.Next);

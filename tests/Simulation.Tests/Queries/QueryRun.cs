@@ -115,7 +115,7 @@ internal sealed class QueryRun
         var query = new QueryIndex(Chance.Of(0.7) ? FieldIndexName : WholeIndex)
         {
             Limit = Chance.OneOf([1, 3, 1_000, 1_000]),
-            AllowsIncomplete = allowsIncomplete,
+            AllowIncomplete = allowsIncomplete,
         };
 
         // The upper bound leaves out most terms of the values that exceed the limit.

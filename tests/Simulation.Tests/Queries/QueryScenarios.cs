@@ -35,7 +35,7 @@ public sealed class QueryScenarios
         Crash(owners[2]);
 
         Assert.IsType<NotEnoughReplicas>(Ask(owners[0], Query));
-        Assert.True(Assert.IsType<KeyPage>(Ask(owners[0], Query with { AllowsIncomplete = true })).IsIncomplete);
+        Assert.True(Assert.IsType<KeyPage>(Ask(owners[0], Query with { AllowIncomplete = true })).IsIncomplete);
     }
 
     [Fact]
@@ -61,7 +61,7 @@ public sealed class QueryScenarios
         var began = _simulation.Events.Now;
 
         Assert.IsType<NotEnoughReplicas>(Ask(owners[0], Query));
-        var page = Assert.IsType<KeyPage>(Ask(owners[0], Query with { AllowsIncomplete = true }));
+        var page = Assert.IsType<KeyPage>(Ask(owners[0], Query with { AllowIncomplete = true }));
 
         Assert.InRange(_simulation.Events.Now - began, 0, 100_000);
         Assert.True(page.IsIncomplete);
@@ -76,7 +76,7 @@ public sealed class QueryScenarios
         Put(node, "key");
         _simulation.Network.Drops = (from, to, _) => from != to;
 
-        var page = Assert.IsType<KeyPage>(Ask(node, Query with { AllowsIncomplete = true }));
+        var page = Assert.IsType<KeyPage>(Ask(node, Query with { AllowIncomplete = true }));
 
         Assert.True(page.IsIncomplete);
         Assert.Equal(["key"], KeysOf(page));

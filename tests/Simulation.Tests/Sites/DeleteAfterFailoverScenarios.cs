@@ -20,7 +20,7 @@ public sealed class DeleteAfterFailoverScenarios
     [InlineData(ConflictPolicy.KeepConcurrent, false)]
     [InlineData(ConflictPolicy.LastWriteWins, false)]
     [InlineData(ConflictPolicy.LastWriteWins, true)]
-    public void Delete_should_remove_the_unreplicated_write(ConflictPolicy policy, bool hasOlderValue)
+    internal void Delete_should_remove_the_unreplicated_write(ConflictPolicy policy, bool hasOlderValue)
     {
         _sites = new TwoSites(policy);
         if (hasOlderValue) Write(East, new Put(Key, "older"));

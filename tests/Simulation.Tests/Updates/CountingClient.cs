@@ -107,7 +107,7 @@ internal sealed class CountingClient(Simulation simulation, string name, UpdateB
     {
         if (error is not AkkaKvException) throw new SimulationFault($"An update threw an exception: {error}", error);
         if (mustSucceed) throw new SimulationFault($"An update by {name} failed although a put would have succeeded: {error.Message}");
-        var isUnknown = error is AkkaKvTimeoutException { Repetition: not null };
+        var isUnknown = error is AkkaKvTimeoutException { Retry: not null };
         if (isUnknown) _possible[key] = _possible.GetValueOrDefault(key) + 1;
         simulation.Checker.Cover(isUnknown ? "update ended with an unknown outcome" : "update rejected");
     }

@@ -51,9 +51,8 @@ internal sealed class ShippedClient : IClientPort
     public void Send(ClientRequest request, long timeoutMilliseconds, Action<ClientReply> reply)
     {
         if (request is WriteRequest { WriteId: null } write) request = write with { WriteId = _writeIds.Next() };
-        var pending = new PendingRequest<ClientReply>(
-            ProtocolCodec.KindOf(request), ProtocolCodec.Encode(request), Token.Of(request.Key.Span), _dispatcher.Now + timeoutMilliseconds,
-            throws: false);
+        var pending = new PendingRequest(
+            ProtocolCodec.KindOf(request), ProtocolCodec.Encode(request), Token.Of(request.Key.Span), _dispatcher.Now + timeoutMilliseconds);
         _callers.Add(pending, reply);
         _dispatcher.Accept(pending, _dispatcher.Now);
         _dispatcher.Pump();

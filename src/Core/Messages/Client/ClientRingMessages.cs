@@ -1,12 +1,9 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace AkkaKv.Protocol;
 
 /// <summary>Requests a node's current ring. The response is <see cref="ClientRing"/> or <see cref="NotReady"/>.</summary>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClientRingQuery : IProtocolMessage
+internal sealed record ClientRingQuery : IProtocolMessage
 {
     /// <summary>The epoch of the client's ring; 0 for none.</summary>
     internal long KnownEpoch { get; init; }
@@ -35,9 +32,7 @@ internal sealed record UnreachableOwner(ReplicaId Replica, int LanePort);
 /// <param name="Host">The host name or address for clients.</param>
 /// <param name="Port">The node's Akka port.</param>
 /// <param name="DataCenter">The name of the node's data center.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClientRingMember(ReplicaId Replica, string Host, int Port, string DataCenter)
+internal sealed record ClientRingMember(ReplicaId Replica, string Host, int Port, string DataCenter)
 {
     /// <summary>The port for lane connections; 0 if the responding node does not know it yet.</summary>
     public int LanePort { get; init; }
@@ -45,9 +40,7 @@ public sealed record ClientRingMember(ReplicaId Replica, string Host, int Port, 
 
 /// <summary>One of the equal-sized ranges of the token space.</summary>
 /// <param name="Owners">Indexes into the list of members, in order of preference.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClientPartition(ImmutableArray<int> Owners);
+internal sealed record ClientPartition(ImmutableArray<int> Owners);
 
 /// <summary>
 /// The part of the ring that a client needs to route requests directly to a key's owners. A stale ring is safe, because a node forwards
@@ -56,9 +49,7 @@ public sealed record ClientPartition(ImmutableArray<int> Owners);
 /// <param name="Epoch">The ring epoch, from 1; a higher one is newer.</param>
 /// <param name="Members">All members, including former ones, so that indexes match the ring document.</param>
 /// <param name="Partitions">The Q partitions, where Q is a power of two. Partition i starts at token i * 2^64 / Q.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClientRing(long Epoch, ImmutableArray<ClientRingMember> Members, ImmutableArray<ClientPartition> Partitions)
+internal sealed record ClientRing(long Epoch, ImmutableArray<ClientRingMember> Members, ImmutableArray<ClientPartition> Partitions)
     : ClientReply
 {
     /// <summary>The default W; 0 from a release whose routers would forward an early hedge back to the stalled node.</summary>

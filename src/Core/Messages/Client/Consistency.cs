@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Globalization;
 
 namespace AkkaKv.Protocol;
@@ -8,7 +7,6 @@ namespace AkkaKv.Protocol;
 /// and the default refer to owners in the coordinator's data center; each named level defines its own scope. Each node counts once.
 /// </summary>
 /// <param name="Code">A number of replicas if positive; otherwise the code of a named level.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Consistency(int Code)
 {
     private const int DefaultCode = 0;

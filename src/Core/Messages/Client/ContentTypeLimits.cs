@@ -3,7 +3,7 @@ using System.Buffers;
 namespace AkkaKv.Protocol;
 
 /// <summary>Limits for content types, which must fit into an HTTP header.</summary>
-public static class ContentTypeLimits
+internal static class ContentTypeLimits
 {
     /// <summary>The maximum length of a content type, in characters.</summary>
     public const int MaximumLength = 256;

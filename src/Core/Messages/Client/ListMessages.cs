@@ -81,7 +81,7 @@ public sealed record KeyPage(ImmutableArray<ScanRow> Rows, ReadOnlyMemory<byte> 
 {
     /// <summary>
     /// True if some partition lacked its quorum, so that rows may be missing or outdated. Only a query with
-    /// <see cref="QueryIndex.AllowsIncomplete"/> returns such a page.
+    /// <see cref="QueryIndex.AllowIncomplete"/> returns such a page.
     /// </summary>
     public bool IsIncomplete { get; init; }
 }

@@ -170,7 +170,7 @@ public sealed record Updated(ReadOnlyMemory<byte> Value, ReadOnlyMemory<byte> Co
 
 /// <summary>The content types of the values that <see cref="MergeableUpdate"/> changes.</summary>
 /// <remarks>A put of valid JSON with one of these types replaces the key with that counter, set or map.</remarks>
-public static class MergeableContentTypes
+internal static class MergeableContentTypes
 {
     /// <summary>A JSON integer.</summary>
     public const string Counter = "application/vnd.akkakv.counter+json";

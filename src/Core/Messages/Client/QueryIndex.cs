@@ -35,7 +35,7 @@ public sealed record QueryIndex(string Index) : IClientRequest, IOrderedListing
     /// <summary>
     /// True to return what the reachable replicas have if some partition lacks its quorum. See <see cref="KeyPage.IsIncomplete"/>.
     /// </summary>
-    public bool AllowsIncomplete { get; init; }
+    public bool AllowIncomplete { get; init; }
 
     /// <summary>R: the number of owners of each key that must respond. Fallback nodes do not count.</summary>
     public Consistency R { get; init; }

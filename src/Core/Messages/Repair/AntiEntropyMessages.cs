@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace AkkaKv.Protocol;
 
@@ -12,17 +11,13 @@ namespace AkkaKv.Protocol;
 /// not own the partition.
 /// </summary>
 /// <param name="Range">The partition.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record RepairRequest(RepairRange Range) : ReplicaRequest;
+internal abstract record RepairRequest(RepairRange Range) : ReplicaRequest;
 
 /// <summary>A partition, expressed as a range of Merkle tree leaves.</summary>
 /// <param name="FromLeaf">The partition's first leaf.</param>
 /// <param name="UntilLeaf">The first leaf after the partition.</param>
 /// <param name="LeafBits">Binary logarithm of the number of leaves in the whole token space.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RepairRange(uint FromLeaf, uint UntilLeaf, uint LeafBits);
+internal readonly record struct RepairRange(uint FromLeaf, uint UntilLeaf, uint LeafBits);
 
 /// <summary>
 /// Requests Merkle tree hashes. The response is <see cref="TreeHashes"/>, with either the full hashes of the tree nodes or half of each
@@ -34,9 +29,7 @@ public readonly record struct RepairRange(uint FromLeaf, uint UntilLeaf, uint Le
 /// <param name="Nodes">Node indexes on that level, ascending. They must yield at most <see cref="MaximumHashes"/> hashes.</param>
 /// <param name="Depth">How many levels to descend, at most <see cref="MaximumDepth"/>; 0 for the nodes' own hashes.</param>
 /// <param name="IsUpperHalf">True for the upper 32 bits of the hashes, false for the lower; ignored for depth 0.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TreeQuery(RepairRange Range, uint Level, ImmutableArray<uint> Nodes, uint Depth, bool IsUpperHalf)
+internal sealed record TreeQuery(RepairRange Range, uint Level, ImmutableArray<uint> Nodes, uint Depth, bool IsUpperHalf)
     : RepairRequest(Range)
 {
     /// <summary>The maximum number of half hashes in a response.</summary>
@@ -65,9 +58,7 @@ public sealed record TreeQuery(RepairRange Range, uint Level, ImmutableArray<uin
 /// <param name="Leaves">The leaves, ascending; at most <see cref="MaximumLeaves"/>.</param>
 /// <param name="FromToken">The lowest token to include.</param>
 /// <param name="Limit">The response ends after the token at which it reaches this many entries.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LeafQuery(RepairRange Range, ImmutableArray<uint> Leaves, ulong FromToken, uint Limit) : RepairRequest(Range)
+internal sealed record LeafQuery(RepairRange Range, ImmutableArray<uint> Leaves, ulong FromToken, uint Limit) : RepairRequest(Range)
 {
     /// <summary>The maximum number of leaves in a query.</summary>
     public const int MaximumLeaves = 1024;
@@ -86,9 +77,7 @@ public sealed record LeafQuery(RepairRange Range, ImmutableArray<uint> Leaves, u
 /// <param name="Tokens">The tokens of the requested records, ascending; at most <see cref="MaximumTokens"/>.</param>
 /// <param name="After">Only rows after this row key; empty for all.</param>
 /// <param name="LimitBytes">The response ends with the row that reaches this size.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RecordQuery(RepairRange Range, ImmutableArray<ulong> Tokens, ReadOnlyMemory<byte> After, uint LimitBytes)
+internal sealed record RecordQuery(RepairRange Range, ImmutableArray<ulong> Tokens, ReadOnlyMemory<byte> After, uint LimitBytes)
     : RepairRequest(Range)
 {
     /// <summary>
@@ -110,9 +99,7 @@ public sealed record RecordQuery(RepairRange Range, ImmutableArray<ulong> Tokens
 /// </summary>
 /// <param name="Range">The partition.</param>
 /// <param name="Rows">The records; at most <see cref="MaximumRows"/>.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RecordPush(RepairRange Range, ImmutableArray<ReplicaRow> Rows) : RepairRequest(Range)
+internal sealed record RecordPush(RepairRange Range, ImmutableArray<ReplicaRow> Rows) : RepairRequest(Range)
 {
     /// <summary>The lowest purge number of the partition under which any of the records was read.</summary>
     public ulong PurgeNumber { get; init; }
@@ -127,9 +114,7 @@ public sealed record RecordPush(RepairRange Range, ImmutableArray<ReplicaRow> Ro
 /// The token of each record, ascending; at most <see cref="LeafQuery.MaximumLimit"/>, plus records that share the last token.
 /// </param>
 /// <param name="Hashes">The record's hash, for each token.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EntryOffer(RepairRange Range, ImmutableArray<ulong> Tokens, ImmutableArray<ulong> Hashes) : RepairRequest(Range);
+internal sealed record EntryOffer(RepairRange Range, ImmutableArray<ulong> Tokens, ImmutableArray<ulong> Hashes) : RepairRequest(Range);
 
 /// <summary>
 /// Streams a partition, one page at a time, to a node that is becoming an owner. The response is <see cref="ReplicaRows"/>, in ascending
@@ -140,9 +125,7 @@ public sealed record EntryOffer(RepairRange Range, ImmutableArray<ulong> Tokens,
 /// <param name="After">Only rows after this row key; empty for all.</param>
 /// <param name="LimitBytes">The response ends with the row that reaches this size; bounded as in <see cref="RecordQuery"/>.</param>
 /// <param name="RingEpoch">The epoch of the ring in which the move began.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TransferQuery(RepairRange Range, ReadOnlyMemory<byte> After, uint LimitBytes, long RingEpoch) : RepairRequest(Range)
+internal sealed record TransferQuery(RepairRange Range, ReadOnlyMemory<byte> After, uint LimitBytes, long RingEpoch) : RepairRequest(Range)
 {
     /// <summary>The sender's purge number for the partition; a receiver with an older one adopts it before it reads.</summary>
     public ulong PurgeNumber { get; init; }
@@ -153,21 +136,15 @@ public sealed record TransferQuery(RepairRange Range, ReadOnlyMemory<byte> After
 /// In the order of the requested nodes or their descendants. For a node's own hash, the lower half precedes the upper half. The hash of an
 /// empty node is 0.
 /// </param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TreeHashes(ImmutableArray<uint> Hashes) : ReplicaReply;
+internal sealed record TreeHashes(ImmutableArray<uint> Hashes) : ReplicaReply;
 
 /// <summary>The tokens and hashes of the records in leaves.</summary>
 /// <param name="Tokens">The token of each record, ascending.</param>
 /// <param name="Hashes">The record's hash, for each token.</param>
 /// <param name="IsEnd">True if the leaves hold no more records.</param>
 /// <param name="NextToken">The token at which to continue; the response is complete for all tokens below it.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LeafEntries(ImmutableArray<ulong> Tokens, ImmutableArray<ulong> Hashes, bool IsEnd, ulong NextToken) : ReplicaReply;
+internal sealed record LeafEntries(ImmutableArray<ulong> Tokens, ImmutableArray<ulong> Hashes, bool IsEnd, ulong NextToken) : ReplicaReply;
 
 /// <summary>The offered records that the receiver lacks, or holds with another hash.</summary>
 /// <param name="Tokens">The tokens of these records, ascending.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EntriesWanted(ImmutableArray<ulong> Tokens) : ReplicaReply;
+internal sealed record EntriesWanted(ImmutableArray<ulong> Tokens) : ReplicaReply;

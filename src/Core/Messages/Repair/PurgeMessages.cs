@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace AkkaKv.Protocol;
 
@@ -13,9 +12,7 @@ namespace AkkaKv.Protocol;
 /// </param>
 /// <param name="RingEpoch">The epoch of the ring that the purging node uses.</param>
 /// <param name="RingDigest">A digest of the partition's placement in that ring. A receiver with a different digest rejects.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct PurgeTicket(ulong Number, ulong Id, long RingEpoch, ulong RingDigest);
+internal readonly record struct PurgeTicket(ulong Number, ulong Id, long RingEpoch, ulong RingDigest);
 
 /// <summary>
 /// A purge command. The receiver may reject it with a <see cref="ReplicaRefusal"/>: <see cref="RefusalReason.StalePurge"/>, with its own
@@ -24,9 +21,7 @@ public readonly record struct PurgeTicket(ulong Number, ulong Id, long RingEpoch
 /// </summary>
 /// <param name="Range">The partition.</param>
 /// <param name="Ticket">The purge.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record PurgeRequest(RepairRange Range, PurgeTicket Ticket) : RepairRequest(Range);
+internal abstract record PurgeRequest(RepairRange Range, PurgeTicket Ticket) : RepairRequest(Range);
 
 /// <summary>
 /// Asks a member, owner or not, to raise the partition's purge number. The member responds with <see cref="PurgeRaised"/> once the new
@@ -34,9 +29,7 @@ public abstract record PurgeRequest(RepairRange Range, PurgeTicket Ticket) : Rep
 /// </summary>
 /// <param name="Range">The partition.</param>
 /// <param name="Ticket">The purge.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PurgeRaise(RepairRange Range, PurgeTicket Ticket) : PurgeRequest(Range, Ticket);
+internal sealed record PurgeRaise(RepairRange Range, PurgeTicket Ticket) : PurgeRequest(Range, Ticket);
 
 /// <summary>
 /// Asks an owner for the hashes of its purgeable records. Sent before the purge number is raised, with the ID <see cref="BeforeRaising"/>,
@@ -48,9 +41,7 @@ public sealed record PurgeRaise(RepairRange Range, PurgeTicket Ticket) : PurgeRe
 /// <param name="Limit">
 /// The response ends no later than the token at which it reaches this many entries; at most <see cref="LeafQuery.MaximumLimit"/>.
 /// </param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PurgeList(RepairRange Range, PurgeTicket Ticket, ulong FromToken, uint Limit) : PurgeRequest(Range, Ticket)
+internal sealed record PurgeList(RepairRange Range, PurgeTicket Ticket, ulong FromToken, uint Limit) : PurgeRequest(Range, Ticket)
 {
     /// <summary>The ID to use while no member has raised its purge number.</summary>
     public const ulong BeforeRaising = 0;
@@ -64,9 +55,7 @@ public sealed record PurgeList(RepairRange Range, PurgeTicket Ticket, ulong From
 /// <param name="Ticket">The purge.</param>
 /// <param name="Tokens">The token of each record, ascending; at most <see cref="MaximumRecords"/>.</param>
 /// <param name="Hashes">The record's hash, for each token.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PurgeRemove(RepairRange Range, PurgeTicket Ticket, ImmutableArray<ulong> Tokens, ImmutableArray<ulong> Hashes)
+internal sealed record PurgeRemove(RepairRange Range, PurgeTicket Ticket, ImmutableArray<ulong> Tokens, ImmutableArray<ulong> Hashes)
     : PurgeRequest(Range, Ticket)
 {
     /// <summary>The maximum number of records in a command.</summary>
@@ -81,9 +70,7 @@ public sealed record PurgeRemove(RepairRange Range, PurgeTicket Ticket, Immutabl
 /// <param name="Range">The partition.</param>
 /// <param name="Ticket">The purge.</param>
 /// <param name="Keys">The keys to prune; at most <see cref="MaximumKeys"/>.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PurgePrune(RepairRange Range, PurgeTicket Ticket, ImmutableArray<PrunedKey> Keys) : PurgeRequest(Range, Ticket)
+internal sealed record PurgePrune(RepairRange Range, PurgeTicket Ticket, ImmutableArray<PrunedKey> Keys) : PurgeRequest(Range, Ticket)
 {
     /// <summary>The maximum number of keys in a command.</summary>
     public const int MaximumKeys = 64;
@@ -93,9 +80,7 @@ public sealed record PurgePrune(RepairRange Range, PurgeTicket Ticket, Immutable
 /// <param name="Token">The key's token.</param>
 /// <param name="Hash">The record's hash, the same on all owners.</param>
 /// <param name="Actors">The actors whose entries are removed, ascending.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PrunedKey(ulong Token, ulong Hash, ImmutableArray<VersionActor> Actors);
+internal sealed record PrunedKey(ulong Token, ulong Hash, ImmutableArray<VersionActor> Actors);
 
 /// <summary>
 /// Tells a member that the purge has ended: all owners have purged, or it was abandoned before any did. The response is
@@ -103,9 +88,7 @@ public sealed record PrunedKey(ulong Token, ulong Hash, ImmutableArray<VersionAc
 /// </summary>
 /// <param name="Range">The partition.</param>
 /// <param name="Ticket">The purge.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PurgeClose(RepairRange Range, PurgeTicket Ticket) : PurgeRequest(Range, Ticket)
+internal sealed record PurgeClose(RepairRange Range, PurgeTicket Ticket) : PurgeRequest(Range, Ticket)
 {
     /// <summary>The members that had no stray copies. Their marks from before this purge are no longer needed.</summary>
     internal ImmutableArray<ReplicaId> Cleared { get; init; } = [];
@@ -120,17 +103,13 @@ public sealed record PurgeClose(RepairRange Range, PurgeTicket Ticket) : PurgeRe
 /// </summary>
 /// <param name="Range">The whole token space, as one leaf.</param>
 /// <param name="RingEpoch">The epoch of the ring that the new member has joined.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PurgeNumbersQuery(RepairRange Range, long RingEpoch) : RepairRequest(Range);
+internal sealed record PurgeNumbersQuery(RepairRange Range, long RingEpoch) : RepairRequest(Range);
 
 /// <summary>The member has raised its purge number durably.</summary>
 /// <param name="HoldsCopies">
 /// True if the member holds records of the partition without owning it. Such stray copies block the purge.
 /// </param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PurgeRaised(bool HoldsCopies) : ReplicaReply
+internal sealed record PurgeRaised(bool HoldsCopies) : ReplicaReply
 {
     /// <summary>The members to which the sender may have given records of the partition. They must raise the number too.</summary>
     internal ImmutableArray<ReplicaId> Holders { get; init; } = [];
@@ -156,12 +135,8 @@ internal sealed record HoldingsReport(ImmutableArray<uint> Held) : ReplicaReply;
 
 /// <summary>The owner has purged or pruned records.</summary>
 /// <param name="Count">The number of records affected. Records that changed in the meantime are skipped.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PurgeRemoved(uint Count) : ReplicaReply;
+internal sealed record PurgeRemoved(uint Count) : ReplicaReply;
 
 /// <summary>The purge numbers of all partitions.</summary>
 /// <param name="Encoded">The numbers, in the format in which nodes store them.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PurgeNumbers(ReadOnlyMemory<byte> Encoded) : ReplicaReply;
+internal sealed record PurgeNumbers(ReadOnlyMemory<byte> Encoded) : ReplicaReply;

@@ -1,12 +1,9 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace AkkaKv.Protocol;
 
 /// <summary>A request from one node to the replica on another. The response is a <see cref="ReplicaReply"/>.</summary>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record ReplicaRequest : IProtocolMessage
+internal abstract record ReplicaRequest : IProtocolMessage
 {
     /// <summary>
     /// The token of the requested row, which determines the store; null if the request is for a range of rows or a whole store.
@@ -20,9 +17,7 @@ public abstract record ReplicaRequest : IProtocolMessage
 /// <summary>Requests the record of a key. The response is <see cref="ReplicaRecord"/> or <see cref="ReplicaRefusal"/>.</summary>
 /// <param name="Key">The key.</param>
 /// <param name="KnownHash">The hash of the coordinator's copy, so that an identical record is not sent back; 0 for none.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReplicaRead(ReadOnlyMemory<byte> Key, ulong KnownHash = 0) : ReplicaRequest
+internal sealed record ReplicaRead(ReadOnlyMemory<byte> Key, ulong KnownHash = 0) : ReplicaRequest
 {
     /// <summary>
     /// The purge number of the key's partition at the coordinator; a replica with an older one adopts it before it reads.
@@ -49,9 +44,7 @@ public sealed record ReplicaRead(ReadOnlyMemory<byte> Key, ulong KnownHash = 0) 
 /// </summary>
 /// <param name="Key">The key.</param>
 /// <param name="Record">The record as encoded by the coordinator.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReplicaStore(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Record) : ReplicaRequest
+internal sealed record ReplicaStore(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Record) : ReplicaRequest
 {
     /// <summary>
     /// For hinted handoff, the owner that the receiver is a fallback for; the default if the receiver is an owner. The receiver stores a
@@ -102,9 +95,7 @@ public sealed record ReplicaStore(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte>
 /// <param name="Key">The key.</param>
 /// <param name="Target">The owner that the hint is for.</param>
 /// <param name="RecordHash">The hash of the record that the owner has acknowledged.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HintSettled(ReadOnlyMemory<byte> Key, ReplicaId Target, ulong RecordHash) : ReplicaRequest
+internal sealed record HintSettled(ReadOnlyMemory<byte> Key, ReplicaId Target, ulong RecordHash) : ReplicaRequest
 {
     internal override Token? RowToken => Token.Of(Key.Span);
 }
@@ -115,9 +106,7 @@ public sealed record HintSettled(ReadOnlyMemory<byte> Key, ReplicaId Target, ulo
 /// </summary>
 /// <param name="Partitions">One bit for each partition of the sender's ring; partition 0 is the lowest bit of the first byte.</param>
 /// <param name="PartitionCount">The number of partitions in that ring.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HintReport(ReadOnlyMemory<byte> Partitions, int PartitionCount) : ReplicaRequest;
+internal sealed record HintReport(ReadOnlyMemory<byte> Partitions, int PartitionCount) : ReplicaRequest;
 
 /// <summary>
 /// Requests the rows of a range in token order. The response is <see cref="ReplicaRows"/> or <see cref="ReplicaRefusal"/>.
@@ -126,9 +115,7 @@ public sealed record HintReport(ReadOnlyMemory<byte> Partitions, int PartitionCo
 /// <param name="Until">The first row key after the range; empty for the end of the token space.</param>
 /// <param name="LimitRows">The maximum number of rows in the response, at least 1.</param>
 /// <param name="LimitBytes">The response ends with the row that reaches this size.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReplicaScan(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> Until, int LimitRows, int LimitBytes) : ReplicaRequest
+internal sealed record ReplicaScan(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> Until, int LimitRows, int LimitBytes) : ReplicaRequest
 {
     /// <summary>
     /// True if the sender is an owner that is rebuilding lost rows from all other owners. A receiver that has also lost rows in the range
@@ -156,25 +143,19 @@ public sealed record ReplicaScan(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte>
 }
 
 /// <summary>The response to a <see cref="ReplicaRequest"/>.</summary>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record ReplicaReply : IProtocolMessage;
+internal abstract record ReplicaReply : IProtocolMessage;
 
 /// <summary>The replica's record of a key.</summary>
 /// <param name="Hash">The record's hash; 0 if the replica has none.</param>
 /// <param name="Record">The encoded record; empty if the replica has none or the coordinator already has it.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReplicaRecord(ulong Hash, ReadOnlyMemory<byte> Record) : ReplicaReply
+internal sealed record ReplicaRecord(ulong Hash, ReadOnlyMemory<byte> Record) : ReplicaReply
 {
     /// <summary>The partition's purge number at the replica when it read.</summary>
     public ulong PurgeNumber { get; init; }
 }
 
 /// <summary>The replica has merged and synced the record, or has completed another kind of request.</summary>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReplicaStored : ReplicaReply
+internal sealed record ReplicaStored : ReplicaReply
 {
     /// <summary>
     /// The replica's encoded record, if the request set <see cref="ReplicaStore.AsksForUnseen"/> or is a conditional write, and the
@@ -189,16 +170,12 @@ public sealed record ReplicaStored : ReplicaReply
 /// <summary>A row of a range.</summary>
 /// <param name="RowKey">The token followed by the key.</param>
 /// <param name="Record">The encoded record.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReplicaRow(ReadOnlyMemory<byte> RowKey, ReadOnlyMemory<byte> Record);
+internal sealed record ReplicaRow(ReadOnlyMemory<byte> RowKey, ReadOnlyMemory<byte> Record);
 
 /// <summary>Rows of a range.</summary>
 /// <param name="Rows">The rows, in ascending order.</param>
 /// <param name="IsEnd">True if the range has no further rows.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReplicaRows(ImmutableArray<ReplicaRow> Rows, bool IsEnd) : ReplicaReply
+internal sealed record ReplicaRows(ImmutableArray<ReplicaRow> Rows, bool IsEnd) : ReplicaReply
 {
     /// <summary>
     /// The last row key that the replica examined, if it skipped rows after the last of <see cref="Rows"/>; otherwise empty.
@@ -216,9 +193,7 @@ public sealed record ReplicaRows(ImmutableArray<ReplicaRow> Rows, bool IsEnd) : 
 }
 
 /// <summary>Why a replica rejects a request. The numeric values are part of the wire format.</summary>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum RefusalReason
+internal enum RefusalReason
 {
     /// <summary>The replica's queue is full.</summary>
     Overloaded = 1,
@@ -287,9 +262,7 @@ public enum RefusalReason
 /// <summary>The replica has not executed the request, and will not.</summary>
 /// <param name="Reason">The reason.</param>
 /// <param name="Detail">Additional detail for logs.</param>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReplicaRefusal(RefusalReason Reason, string Detail) : ReplicaReply
+internal sealed record ReplicaRefusal(RefusalReason Reason, string Detail) : ReplicaReply
 {
     /// <summary>The receiver's purge number, if it rejected an older one. The sender adopts it durably before it reads again.</summary>
     public ulong PurgeNumber { get; init; }

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Akka.Configuration;
 using Akka.Dispatch;
 using AkkaKv.Protocol;
@@ -12,9 +11,7 @@ namespace AkkaKv.Node;
 /// Akka recreates the executor after the dispatcher has had no actors for a while, and whenever the node restarts its actor system. The
 /// event loop stays the same.
 /// </remarks>
-[Obsolete(NodesOnly.Reason, DiagnosticId = NodesOnly.Id)]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LoopExecutorConfigurator(Config config, IDispatcherPrerequisites prerequisites)
+internal sealed class LoopExecutorConfigurator(Config config, IDispatcherPrerequisites prerequisites)
     : ExecutorServiceConfigurator(config, prerequisites)
 {
     /// <inheritdoc/>

@@ -39,7 +39,7 @@ internal sealed class DownMembers(IEnumerable<ReplicaId> members)
     {
         ClientRequest single when ring.Conflicts.IsStrong(single.Key.Span) => Explain(failure, ring, Token.Of(single.Key.Span)),
         Get get when failure.Cause.Length == 0 => NameDownOwners(failure, ring, Token.Of(get.Key.Span)),
-        QueryIndex { AllowsIncomplete: true } => failure,
+        QueryIndex { AllowIncomplete: true } => failure,
         QueryIndex when failure.DataCenter.Length > 0 => ExplainLocal(failure, ring),
         IListing => Enumerable.Range(0, ring.Document.Partitions.Length)
             .Select(partition => Explain(failure, ring, ring.StartOf(partition))).FirstOrDefault(explained => explained.IsOutage, failure),

@@ -327,7 +327,7 @@ internal sealed class KvRequest
             EqualTo = IndexValueOf("equals"),
             From = IndexValueOf("from"),
             Until = IndexValueOf("until"),
-            AllowsIncomplete = Flag("incomplete"),
+            AllowIncomplete = Flag("incomplete"),
             R = Level("r"),
             Timeout = Timeout,
         };

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace AkkaKv.Node;
 
 /// <summary>A write that <see cref="WriteSalvage"/> has found.</summary>
@@ -8,7 +6,6 @@ namespace AkkaKv.Node;
 /// <param name="ContentType">The media type; empty for none.</param>
 /// <param name="WrittenAt">The time of the write.</param>
 /// <param name="ExpiresAt">When the value expires; null if never.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SalvagedWrite(
     ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte>? Value, string ContentType, DateTimeOffset WrittenAt, DateTimeOffset? ExpiresAt)
 {

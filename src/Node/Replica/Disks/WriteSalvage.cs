@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using AkkaKv.Protocol;
 using AkkaKv.Storage;
 using Wire = AkkaKv.Protocol.Wire;
@@ -10,7 +9,6 @@ namespace AkkaKv.Node;
 /// A coordinator stores a write first, so a write with a single copy has this node's dot. It also has a hint, unless the node stopped
 /// before it noticed that the other replicas did not respond. Strong keys never have a single copy.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public static class WriteSalvage
 {
     /// <summary>Far longer than the default of <c>akkakv.hints.after</c>.</summary>

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using AkkaKv.Protocol;
 using AkkaKv.Storage;
 using Google.Protobuf;
@@ -10,7 +9,6 @@ namespace AkkaKv.Node;
 /// Verifies a node's metadata files, individually and against each other: identity, ring, vote, dot epochs, purge numbers and peer history.
 /// In each store it verifies the identity copy, the lost ranges, the Merkle tree leaves and the key index. Never writes.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public static class DataDirectoryVerifier
 {
     /// <summary>Whether a directory is a node's data directory, as opposed to a single store.</summary>

@@ -19,7 +19,7 @@ internal sealed class CacheApplication : Application
 
     public override string? StrongPrefix => null;
 
-    private AkkaKvDistributedCache Cache => new(Client, Prefix);
+    private ClusterCache Cache => new(Client, Prefix, time: null);
 
     public override async Task<Dictionary<string, long>> ReadAsync()
     {

@@ -29,7 +29,7 @@ public sealed class DownMembersTests
         var query = new QueryIndex("by-user");
 
         Assert.True(down.Explain(new NotEnoughReplicas(2, 1), _ring, query).IsOutage);
-        Assert.False(down.Explain(new NotEnoughReplicas(2, 1), _ring, query with { AllowsIncomplete = true }).IsOutage);
+        Assert.False(down.Explain(new NotEnoughReplicas(2, 1), _ring, query with { AllowIncomplete = true }).IsOutage);
     }
 
     [Fact]

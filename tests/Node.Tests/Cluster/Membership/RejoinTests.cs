@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Cluster;
 using Akka.Hosting;
 using Akka.Remote;
+using AkkaKv.Hosting;
 using AkkaKv.Protocol;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -99,7 +100,7 @@ public sealed class RejoinTests
         using var host = builder.Build();
         await host.StartAsync();
         var (system, membership) = (host.Services.GetRequiredService<ActorSystem>(), host.Services.GetRequiredService<AkkaKvMembership>());
-        var router = await host.Services.GetRequiredService<IRequiredActor<KvRouter>>().GetAsync();
+        var router = await host.Services.GetRequiredService<IRequiredActor<AkkaKvActor>>().GetAsync();
         await Eventually.HoldsAsync(
             async () => await router.Ask<ClientReply>(new Get("k"), Eventually.Limit) is not NotReady, "the node serves");
         Assert.False(membership.WhenShutOut.IsCompleted);

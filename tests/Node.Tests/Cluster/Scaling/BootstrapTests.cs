@@ -49,7 +49,7 @@ public sealed class BootstrapTests
     [InlineData(RingMemberState.Leaving, 12)]
     [InlineData(RingMemberState.Removed, 2)]
     [InlineData(RingMemberState.Lost, 2)]
-    public void Count_should_include_the_highest_present_member_of_its_own_set(RingMemberState state, int expected)
+    internal void Count_should_include_the_highest_present_member_of_its_own_set(RingMemberState state, int expected)
     {
         RingMember[] members = [Member(1, "kv-a-0"), Member(2, "kv-a-11", state), Member(3, "kv-a-1"), Member(4, "kv-a-b-20")];
 

@@ -233,7 +233,7 @@ public sealed class RestoreEndpointsTests(RestoreEndpointsTests.Fixture fixture)
     [InlineData(ConflictPolicy.KeepConcurrent)]
     [InlineData(ConflictPolicy.LastWriteWins)]
     [InlineData(ConflictPolicy.Strong)]
-    public async Task Chunk_without_overwrite_should_keep_values_that_clients_write_while_it_is_stored(ConflictPolicy policy)
+    internal async Task Chunk_without_overwrite_should_keep_values_that_clients_write_while_it_is_stored(ConflictPolicy policy)
     {
         var prefix = policy == ConflictPolicy.Strong ? "siblings/race/" : $"race/{policy}/";
         var keys = Enumerable.Range(0, 100).Select(number => $"{prefix}{number}").ToList();

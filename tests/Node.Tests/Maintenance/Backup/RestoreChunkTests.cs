@@ -9,7 +9,7 @@ public sealed class RestoreChunkTests
     [Theory]
     [InlineData(ConflictPolicy.Strong)]
     [InlineData(ConflictPolicy.LastWriteWins)]
-    public void Head_that_an_earlier_release_has_loaded_with_its_old_id_should_be_skipped(ConflictPolicy policy)
+    internal void Head_that_an_earlier_release_has_loaded_with_its_old_id_should_be_skipped(ConflictPolicy policy)
     {
         var plain = RecordOf("a");
         var head = plain.Siblings[0] with

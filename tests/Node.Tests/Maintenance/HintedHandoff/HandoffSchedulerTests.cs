@@ -74,7 +74,7 @@ public sealed class HandoffSchedulerTests : IDisposable
     [Theory]
     [InlineData(RefusalReason.Unreadable)]
     [InlineData(RefusalReason.TooManySiblings)]
-    public void Undeliverable_record_should_postpone_only_the_range_hints(RefusalReason reason)
+    internal void Undeliverable_record_should_postpone_only_the_range_hints(RefusalReason reason)
     {
         Fail(StartReplay(), reason);
         _now = RangeRetryMilliseconds - 1;

@@ -104,7 +104,7 @@ public sealed class StrayCopiesTests : ICopySide, IPartitionExchange
     [InlineData(true, RefusalReason.TreeNotReady, "Push Give", true)]
     [InlineData(true, RefusalReason.NotComparable, "Push Give", true)]
     [InlineData(true, RefusalReason.Unreachable, "Push", false)]
-    public async Task Only_an_owner_should_compare_trees(bool isOwner, RefusalReason? treeRefusal, string modes, bool isSettled)
+    internal async Task Only_an_owner_should_compare_trees(bool isOwner, RefusalReason? treeRefusal, string modes, bool isSettled)
     {
         var copies = isOwner ? new StrayCopies(_hints, new ReplicaId(2), this, this, _time) { NewestRing = () => null } : _copies;
         _treeRefusal = treeRefusal;

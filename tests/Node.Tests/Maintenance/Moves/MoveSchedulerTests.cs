@@ -84,7 +84,7 @@ public sealed class MoveSchedulerTests
     [Theory]
     [InlineData(RefusalReason.Unreachable, 1_000)]
     [InlineData(RefusalReason.ReadOnly, 4_000)]
-    public void Pull_should_back_off_only_if_the_disk_rejects_it(RefusalReason reason, int sixthPause)
+    internal void Pull_should_back_off_only_if_the_disk_rejects_it(RefusalReason reason, int sixthPause)
     {
         UseRing(arriving: 1);
         for (var attempt = 0; attempt < 6; attempt++)

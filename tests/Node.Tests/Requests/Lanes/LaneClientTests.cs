@@ -35,9 +35,8 @@ public sealed class LaneClientTests(SharedCluster shared)
         await client.DisposeAsync();
     }
 
-    private static Task<ClientReply?> SendAsync(ClientLoop client, ClientRequest request) => client.SendAsync<ClientReply>(
-        ProtocolCodec.KindOf(request), ProtocolCodec.Encode(request), Token.Of(request.Key.Span), null, throws: false,
-            CancellationToken.None);
+    private static Task<ClientReply> SendAsync(ClientLoop client, ClientRequest request) => client.SendAsync(
+        ProtocolCodec.KindOf(request), ProtocolCodec.Encode(request), Token.Of(request.Key.Span), null, CancellationToken.None);
 
     /// <summary>host:port of each node; null for one whose port is not known yet.</summary>
     private async Task<string?[]> LanesAsync()

@@ -72,7 +72,7 @@ public sealed class DualStackConnectorTests
 
         await kv.PutAsync("name", "john");
 
-        Assert.NotNull(await kv.GetAsync("name"));
+        Assert.Equal("john", await kv.GetValueAsync<string>("name"));
     }
 
     private static Func<string, Task<IPAddress[]>> Resolver(params IPAddress[] addresses) => _ => Task.FromResult(addresses);

@@ -59,7 +59,7 @@ internal sealed class IndexRead
     public FieldIndex? Field { get; init; }
 
     /// <summary>True to read the nodes that can respond even if they form no quorum.</summary>
-    public bool AllowsIncomplete { get; init; }
+    public bool AllowIncomplete { get; init; }
 
     /// <summary>True if the pages must include the writes of sloppy quorums.</summary>
     public required bool ChecksHints { get; init; }
@@ -89,7 +89,7 @@ internal sealed class IndexRead
     public void Begin(KeyBounds range, int wantedKeys)
     {
         for (var group = 0; group < _excluded.Length; group++) CheckFeasible(group);
-        if (Failure is not null && !AllowsIncomplete) return;
+        if (Failure is not null && !AllowIncomplete) return;
         foreach (var node in _quorums.Nodes)
         {
             _pending++;
@@ -170,7 +170,7 @@ internal sealed class IndexRead
         Func<ReplicaKeys, ImmutableArray<ReadOnlyMemory<byte>>> entriesOf, ReadOnlyMemory<byte>? last,
         Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> keyOf, bool includesHidden)
     {
-        Invariant.Assert(IsComplete || AllowsIncomplete);
+        Invariant.Assert(IsComplete || AllowIncomplete);
         var heads = new PriorityQueue<(int Page, int Position), ReadOnlyMemory<byte>>(KeyComparer.Instance);
         for (var page = 0; page < _pages.Count; page++) Enqueue(page, 0);
         var candidates = new List<Candidate>();

@@ -34,7 +34,7 @@ internal sealed class QueryOperation(Coordinator coordinator, ulong ticket, Ring
         return new IndexRead(Coordinator, this, quorums)
         {
             Field = index,
-            AllowsIncomplete = request.AllowsIncomplete,
+            AllowIncomplete = request.AllowIncomplete,
             ChecksHints = ChecksHints,
         };
     }
@@ -42,13 +42,13 @@ internal sealed class QueryOperation(Coordinator coordinator, ulong ticket, Ring
     protected override bool Suffices(IndexRead read)
     {
         if (read.IsDone) return true;
-        return request.AllowsIncomplete && read.HasPages && (!read.IsWaiting || HasWaitedForQuorum());
+        return request.AllowIncomplete && read.HasPages && (!read.IsWaiting || HasWaitedForQuorum());
     }
 
     protected override RequestFailure? FailureOf(IndexRead read)
     {
         if (read.HasTooManyUnsorted) return TooManyUnsorted;
-        return request.AllowsIncomplete && (read.HasPages || read.IsWaiting) ? null : read.Failure;
+        return request.AllowIncomplete && (read.HasPages || read.IsWaiting) ? null : read.Failure;
     }
 
     /// <summary>Reads the keys whose terms the replicas do not know, to find their places in the order.</summary>
@@ -96,7 +96,7 @@ internal sealed class QueryOperation(Coordinator coordinator, ulong ticket, Ring
         {
             Filter = new CandidateFilter(select, Advance)
             {
-                OnIncomplete = request.AllowsIncomplete ? () => _isIncomplete = true : null,
+                OnIncomplete = request.AllowIncomplete ? () => _isIncomplete = true : null,
             },
         };
 
