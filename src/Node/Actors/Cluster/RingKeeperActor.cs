@@ -620,7 +620,7 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         if (UpgradeHold.Applies(ring.Document))
         {
             _life.WaitingFor = $"the cluster {ring.Document.ClusterId} to be upgraded to version "
-                + $"{ClusterVersions.NameOf(ClusterVersions.Minimum)} or later and finalized, because this release cannot join an older one";
+                + $"{ClusterVersions.NameOf(ClusterVersions.Minimum)} and finalized, because this release cannot join an older one";
         }
 
         if (ring.StateOf(_node.Self) is { } state)

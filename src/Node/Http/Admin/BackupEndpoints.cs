@@ -17,7 +17,8 @@ internal static class BackupEndpoints
 
     public static ApiParameter ClusterId => new("cluster", "The expected cluster ID. Other clusters respond with 409.");
 
-    private static ApiParameter Snapshot => Required("snapshot", "The backup's snapshot, or 0 for none. The response is 409 if it is lost.");
+    private static ApiParameter Snapshot =>
+        Required("snapshot", "The backup's snapshot, or 0 for none. The response is 409 if it is lost.");
 
     private static ApiParameter Backup => new(
         "backup", "A unique name of letters, digits and hyphens, chosen after the backup began. With it, each member is asked only once "

@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Limits an export to the writes that have reached one data center. Pure. See docs/design/backup.md.</summary>
+/// <summary>Limits an export to the writes that have reached one data center. Pure. See README.md.</summary>
 /// <param name="DataCenter">The data center.</param>
 /// <param name="Mode">One of the <see cref="LocalBackupModes"/>.</param>
 internal sealed record LocalExport(string DataCenter, string Mode)

@@ -6,7 +6,7 @@ namespace AkkaKv.Node;
 
 /// <summary>
 /// Reads the members' rows of a token range, so that together they contain every write that was acknowledged before the backup began. Each
-/// instance runs once. See docs/design/backup.md.
+/// instance runs once. See README.md.
 /// </summary>
 /// <remarks>
 /// <para>The steps must run in this order:</para>

@@ -47,7 +47,7 @@ internal sealed record PurgeReport(PurgeOutcome Outcome, string Detail = "")
 internal delegate Task<SurveyCoverage> RefreshSurvey(long? neededAfter, CancellationToken cancellation);
 
 /// <summary>
-/// Runs the steps of one partition's purge (see docs/design/purge.md). First the replicas list their deleted records, and all members that
+/// Runs the steps of one partition's purge (see README.md). First the replicas list their deleted records, and all members that
 /// may hold its records raise the purge number (<see cref="PurgeParticipants"/>). Then each replica removes the records that all replicas
 /// listed with the same hash and that have not changed since. Finally the participants are told that the purge has ended. This class does
 /// no I/O and reads no clock itself.

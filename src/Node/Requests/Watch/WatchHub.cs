@@ -2,7 +2,7 @@ using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 
-/// <summary>Serves all watches of a node. <c>docs/design/watch.md</c> explains the protocol.</summary>
+/// <summary>Serves all watches of a node. <c>README.md</c> explains the protocol.</summary>
 /// <remarks>
 /// <code>
 /// ChangeLog ---> ChangeFeed ---> KeyResolver ---> WatchTopic ---> Watcher

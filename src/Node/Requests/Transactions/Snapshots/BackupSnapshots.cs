@@ -8,7 +8,7 @@ namespace AkkaKv.Node;
 /// <para>Every write of the marker is conditional on the read before it, and each snapshot gets a new random ID. An ID therefore never
 /// returns. If a read finds it, and its <see cref="SnapshotFlags"/> are intact afterward, all before-images have been kept until then. The
 /// times affect only progress.</para>
-/// <para>The snapshot 0 has no marker, and lasts until the cluster's first transaction. See docs/design/backup.md.</para>
+/// <para>The snapshot 0 has no marker, and lasts until the cluster's first transaction. See src/Node/Maintenance/Backup/README.md.</para>
 /// </remarks>
 internal sealed class BackupSnapshots(TransactionEnvironment environment, StepSender steps)
 {
