@@ -12,8 +12,8 @@ internal static class ReplicaWire
         writer.Number(Wire.ReplicaRead.RegisterLimitBytesFieldNumber, (ulong)read.RegisterLimitBytes);
         writer.Number(Wire.ReplicaRead.PurgeNumberFieldNumber, read.PurgeNumber);
         writer.Fixed64(Wire.ReplicaRead.HolderFieldNumber, read.Holder.Value);
-        writer.Fixed64(Wire.ReplicaRead.LockCoordinatorFieldNumber, read.Lock.Coordinator.Value);
-        writer.Fixed64(Wire.ReplicaRead.LockBeganAtFieldNumber, read.Lock.BeganAt.Value);
+        writer.Fixed64(Wire.ReplicaRead.LockCoordinatorFieldNumber, read.Lock?.Coordinator.Value ?? 0);
+        writer.Fixed64(Wire.ReplicaRead.LockBeganAtFieldNumber, read.Lock?.BeganAt.Value ?? 0);
     }
 
     public static ReplicaRead ReadRead(WireReader reader)
@@ -22,7 +22,8 @@ internal static class ReplicaWire
         var (knownHash, purgeNumber) = (0UL, 0UL);
         var registerLimitBytes = 0;
         var holder = default(ReplicaId);
-        var keyLock = default(ConditionLock);
+        ulong lockCoordinator = 0;
+        ulong lockBeganAt = 0;
         while (reader.Next())
         {
             switch (reader.Field, reader.Type)
@@ -40,10 +41,10 @@ internal static class ReplicaWire
                     holder = new ReplicaId(reader.Fixed64());
                     break;
                 case (Wire.ReplicaRead.LockCoordinatorFieldNumber, WireType.Fixed64):
-                    keyLock = keyLock with { Coordinator = new ReplicaId(reader.Fixed64()) };
+                    lockCoordinator = reader.Fixed64();
                     break;
                 case (Wire.ReplicaRead.LockBeganAtFieldNumber, WireType.Fixed64):
-                    keyLock = keyLock with { BeganAt = new HybridTimestamp(reader.Fixed64()) };
+                    lockBeganAt = reader.Fixed64();
                     break;
                 case (Wire.ReplicaRead.PurgeNumberFieldNumber, WireType.Varint):
                     purgeNumber = reader.Varint();
@@ -59,7 +60,7 @@ internal static class ReplicaWire
             PurgeNumber = purgeNumber,
             RegisterLimitBytes = registerLimitBytes,
             Holder = holder,
-            Lock = keyLock,
+            Lock = ConditionLock.FromWire(lockCoordinator, lockBeganAt),
         };
     }
 
@@ -72,8 +73,8 @@ internal static class ReplicaWire
         writer.Flag(Wire.ReplicaStore.AsksForUnseenFieldNumber, store.AsksForUnseen);
         writer.Flag(Wire.ReplicaStore.OmitsValuesFieldNumber, store.OmitsValues);
         writer.Number(Wire.ReplicaStore.ReplacedExpiryFieldNumber, (ulong)store.ReplacedExpiry);
-        writer.Fixed64(Wire.ReplicaStore.LockCoordinatorFieldNumber, store.Lock.Coordinator.Value);
-        writer.Fixed64(Wire.ReplicaStore.LockBeganAtFieldNumber, store.Lock.BeganAt.Value);
+        writer.Fixed64(Wire.ReplicaStore.LockCoordinatorFieldNumber, store.Lock?.Coordinator.Value ?? 0);
+        writer.Fixed64(Wire.ReplicaStore.LockBeganAtFieldNumber, store.Lock?.BeganAt.Value ?? 0);
     }
 
     public static ReplicaStore ReadStore(WireReader reader)
@@ -84,7 +85,8 @@ internal static class ReplicaWire
         var asksForUnseen = false;
         var omitsValues = false;
         var replacedExpiry = 0L;
-        var keyLock = default(ConditionLock);
+        ulong lockCoordinator = 0;
+        ulong lockBeganAt = 0;
         while (reader.Next())
         {
             switch (reader.Field, reader.Type)
@@ -111,10 +113,10 @@ internal static class ReplicaWire
                     replacedExpiry = (long)reader.Varint();
                     break;
                 case (Wire.ReplicaStore.LockCoordinatorFieldNumber, WireType.Fixed64):
-                    keyLock = keyLock with { Coordinator = new ReplicaId(reader.Fixed64()) };
+                    lockCoordinator = reader.Fixed64();
                     break;
                 case (Wire.ReplicaStore.LockBeganAtFieldNumber, WireType.Fixed64):
-                    keyLock = keyLock with { BeganAt = new HybridTimestamp(reader.Fixed64()) };
+                    lockBeganAt = reader.Fixed64();
                     break;
                 default:
                     reader.Skip();
@@ -129,7 +131,7 @@ internal static class ReplicaWire
             AsksForUnseen = asksForUnseen,
             OmitsValues = omitsValues,
             ReplacedExpiry = replacedExpiry,
-            Lock = keyLock,
+            Lock = ConditionLock.FromWire(lockCoordinator, lockBeganAt),
         };
     }
 

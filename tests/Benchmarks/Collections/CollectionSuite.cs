@@ -8,7 +8,6 @@ namespace AkkaKv.Benchmarks;
 internal sealed class CollectionSuite(CollectionOptions options, Report report, string folder, CancellationToken stop)
 {
     private const string Table = "Collections", AkkaKv = "AkkaKv", Release = "AkkaKv release", Valkey = "Valkey", Kvrocks = "Kvrocks";
-    private const string Local = "AkkaKv without forwarding";
     private const int Connections = 64, Backlog = 500_000, ReadFields = 5_000, Large = 1_000_000;
 
     /// <summary>Each run starts a new worker, which takes a while to reach its rate.</summary>
@@ -38,7 +37,7 @@ internal sealed class CollectionSuite(CollectionOptions options, Report report, 
     private static string[] SystemsOf(CollectionOptions options)
     {
         if (options.SteadyMinutes > 0 || options.BudgetMebibytes > 0) return [AkkaKv];
-        return options.RunsOnlyScores ? [AkkaKv, Release] : [AkkaKv, Local, Release, Valkey, Kvrocks];
+        return options.RunsOnlyScores ? [AkkaKv, Release] : [AkkaKv, Release, Valkey, Kvrocks];
     }
 
     private static int[] PortsOf(AkkaKvServers servers) => [.. servers.Nodes.Select(node => node.RedisPort!.Value)];
@@ -166,7 +165,7 @@ internal sealed class CollectionSuite(CollectionOptions options, Report report, 
 
     private async Task MeasureAsync(string name, Func<Target, int, Task<double>> run, bool warmsUp)
     {
-        foreach (var target in _targets.Where(target => warmsUp && target.System is AkkaKv or Local or Release)) await run(target, options.WarmUpSeconds);
+        foreach (var target in _targets.Where(target => warmsUp && target.System is AkkaKv or Release)) await run(target, options.WarmUpSeconds);
         for (var turn = 0; turn < options.Rounds * _targets.Count; turn++)
         {
             var target = _targets[(turn + (turn / _targets.Count)) % _targets.Count];

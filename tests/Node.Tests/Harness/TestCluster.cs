@@ -80,7 +80,8 @@ internal sealed class TestCluster : IAsyncDisposable
     public async Task UndoFinalizationAsync()
     {
         var ring = Nodes[0].Running.Parts.Context.Ring!.Document;
-        Nodes[0].Running.Parts.RingChanges.Force(Rings.Before(ClusterVersions.Current, ring) with { Epoch = ring.Epoch + 1 });
+        var features = ring.Features.Remove((NodeFeature)ClusterVersions.Current);
+        Nodes[0].Running.Parts.RingChanges.Force(ring with { Epoch = ring.Epoch + 1, Features = features });
         await Eventually.HoldsAsync(
             () => Nodes.All(node => node.Running.Parts.Context.Ring!.Epoch > ring.Epoch), "all nodes have the ring of the previous version");
     }

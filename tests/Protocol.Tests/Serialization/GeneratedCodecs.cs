@@ -57,8 +57,8 @@ internal static class GeneratedLanes
         Holder = read.Holder.Value,
         PurgeNumber = read.PurgeNumber,
         RegisterLimitBytes = read.RegisterLimitBytes,
-        LockCoordinator = read.Lock.Coordinator.Value,
-        LockBeganAt = read.Lock.BeganAt.Value,
+        LockCoordinator = read.Lock?.Coordinator.Value ?? 0,
+        LockBeganAt = read.Lock?.BeganAt.Value ?? 0,
     };
 
     public static ReplicaRead FromWire(Wire.ReplicaRead wire) => new(wire.Key.Memory, wire.KnownHash)
@@ -66,7 +66,7 @@ internal static class GeneratedLanes
         Holder = new ReplicaId(wire.Holder),
         PurgeNumber = wire.PurgeNumber,
         RegisterLimitBytes = wire.RegisterLimitBytes,
-        Lock = new ConditionLock(new ReplicaId(wire.LockCoordinator), new HybridTimestamp(wire.LockBeganAt)),
+        Lock = ConditionLock.FromWire(wire.LockCoordinator, wire.LockBeganAt),
     };
 
     public static Wire.ReplicaStore ToWire(ReplicaStore store) => new()
@@ -77,8 +77,8 @@ internal static class GeneratedLanes
         PurgeNumber = store.PurgeNumber,
         AsksForUnseen = store.AsksForUnseen,
         ReplacedExpiry = store.ReplacedExpiry,
-        LockCoordinator = store.Lock.Coordinator.Value,
-        LockBeganAt = store.Lock.BeganAt.Value,
+        LockCoordinator = store.Lock?.Coordinator.Value ?? 0,
+        LockBeganAt = store.Lock?.BeganAt.Value ?? 0,
     };
 
     public static ReplicaStore FromWire(Wire.ReplicaStore wire) => new(wire.Key.Memory, wire.Record.Memory)
@@ -87,7 +87,7 @@ internal static class GeneratedLanes
         PurgeNumber = wire.PurgeNumber,
         AsksForUnseen = wire.AsksForUnseen,
         ReplacedExpiry = wire.ReplacedExpiry,
-        Lock = new ConditionLock(new ReplicaId(wire.LockCoordinator), new HybridTimestamp(wire.LockBeganAt)),
+        Lock = ConditionLock.FromWire(wire.LockCoordinator, wire.LockBeganAt),
     };
 
     public static Wire.ReplicaStored ToWire(ReplicaStored stored) => new() { Unseen = Wrap(stored.Unseen), PurgeNumber = stored.PurgeNumber };

@@ -32,8 +32,8 @@ internal static class ConditionBugs
     {
         (ConditionBug.ConditionIsAdvisory, WriteRequest write) => write with { Condition = write.Condition with { IsAdvisory = true } },
         (ConditionBug.MajorityIsLocal, WriteRequest write) => write with { W = Consistency.LocalQuorum },
-        (ConditionBug.RivalNotReported, ReplicaStore store) => store with { Lock = default },
-        (ConditionBug.KeyNotLocked, ReplicaRead read) => read with { Lock = default },
+        (ConditionBug.RivalNotReported, ReplicaStore store) => store with { Lock = null },
+        (ConditionBug.KeyNotLocked, ReplicaRead read) => read with { Lock = null },
         (ConditionBug.RetryHasNoAge, AssignDotRequest dot) => dot with { FirstAttempt = null },
         (ConditionBug.ReplacedWriteForgotten, WriteRequest { WriteId: { IsRetry: true } id } write) =>
             write with { WriteId = id with { Number = id.Number + 1 } },

@@ -48,7 +48,7 @@ internal sealed class Trace
         KeyRead read => $"{read.Status} tag {read.Tag}",
         WriteRequest write => $"{write.GetType().Name} {Text(write.Key)} W={write.W}{(write.Context.IsEmpty ? "" : " context")} "
             + $"{write.Condition.Kind} {write.WriteId?.Number}{(write.WriteId?.IsRetry == true ? $" again after {write.AgeMilliseconds} ms" : "")}",
-        ReplicaRead read => $"{(read.Lock == default ? "read" : "lock")} {Text(read.Key)}",
+        ReplicaRead read => $"{(read.Lock is null ? "read" : "lock")} {Text(read.Key)}",
         ConditionUnlock unlock => $"unlock {Text(unlock.Key)}",
         ReplicaRecord { Hash: 0 } => "no record",
         ReplicaRecord { Record.IsEmpty: true } => "the same record",

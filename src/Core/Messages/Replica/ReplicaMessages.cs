@@ -33,7 +33,7 @@ internal sealed record ReplicaRead(ReadOnlyMemory<byte> Key, ulong KnownHash = 0
     internal ReplicaId Holder { get; init; }
 
     /// <summary>The lock to take before the read, if the read is for a condition.</summary>
-    internal ConditionLock Lock { get; init; }
+    internal ConditionLock? Lock { get; init; }
 
     internal override Token? RowToken => Token.Of(Key.Span);
 }
@@ -82,7 +82,7 @@ internal sealed record ReplicaStore(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byt
     /// Set for a conditional write. The receiver releases the lock, and returns its record in <see cref="ReplicaStored.Unseen"/> if it has
     /// seen any write that this record has not.
     /// </summary>
-    internal ConditionLock Lock { get; init; }
+    internal ConditionLock? Lock { get; init; }
 
     internal override Token? RowToken => Token.Of(Key.Span);
 }

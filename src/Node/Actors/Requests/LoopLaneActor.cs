@@ -189,7 +189,7 @@ internal sealed class LoopLaneActor : LaneActor
 
         _state = State.Confirming;
         _connections.UseOutgoing(connected.Connection);
-        _lane.Outbox.Open(connected.Welcome.Session, connected.Welcome.Self.Features);
+        _lane.Outbox.Open(connected.Welcome.Session);
         _peer.Activity.Open(Now);
         StartTimer(isAsleep: false);
         SendHeartbeat();

@@ -63,7 +63,7 @@ internal sealed class MemberReplacement(NodeContext node, PeerTable peers, Membe
     private async Task<ReplacementEvidence> GatherAsync(Ring ring)
     {
         var cards = peers.Waiting.Outside(ring).Select(waiting => waiting.Card)
-            .Where(card => ring.Document.Features.All(feature => peers.Features.Knows(new ReplicaId(card.Replica), feature)));
+            .Where(card => peers.Features.VersionOf(new ReplicaId(card.Replica)) >= ring.Document.Version);
         var spares = await Task.WhenAll(cards.Take(SpareLimit).Select(AskSpareAsync)).ConfigureAwait(false);
         var witnesses = await AskWitnessesAsync(ring).ConfigureAwait(false);
         return new ReplacementEvidence(ring, witnesses, spares) { HasThirdCopies = peers.Features.AllHave(NodeFeature.ThirdCopies) };

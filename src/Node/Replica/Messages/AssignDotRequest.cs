@@ -75,7 +75,7 @@ internal sealed record AssignDotRequest : ReplicaRequest, ILocalKeyRequest
     public long ProtectedSince { get; set; } = long.MaxValue;
 
     /// <summary>The lock that the write releases once it is readable; the default for none.</summary>
-    public ConditionLock Lock { get; set; }
+    public ConditionLock? Lock { get; set; }
 
     /// <summary>Set for the retry of a put or delete that knows its age.</summary>
     public FirstAttempt? FirstAttempt { get; set; }

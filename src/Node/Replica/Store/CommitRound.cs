@@ -212,9 +212,9 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
         {
             ReplicaStore store => store.Lock,
             AssignDotRequest request => request.Lock,
-            _ => default,
+            _ => null,
         };
-        if (keyLock != default) Locks.Add((write.Row.Token, keyLock));
+        if (keyLock is not null) Locks.Add((write.Row.Token, keyLock));
         ReplyAfterCommit(write.Caller, write.Work.Number, reply);
     }
 

@@ -53,11 +53,11 @@ internal sealed class ConditionLocks
     private void Sweep(long now)
     {
         _sweepAt = now + ConditionLock.LifetimeMilliseconds;
-        foreach (var token in _holders.Keys) Remove(token, default, now);
+        foreach (var token in _holders.Keys) Remove(token, null, now);
     }
 
     /// <summary>Removes one lock of a key, and those that have expired.</summary>
-    private void Remove(Token token, ConditionLock released, long now)
+    private void Remove(Token token, ConditionLock? released, long now)
     {
         if (!_holders.ContainsKey(token)) return;
         ref var first = ref CollectionsMarshal.GetValueRefOrNullRef(_holders, token);

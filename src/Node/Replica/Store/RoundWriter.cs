@@ -342,7 +342,7 @@ internal sealed class RoundWriter(
 
     /// <summary>Includes the merged record if the sender must know it. A conditional write must know every write that it missed.</summary>
     private ReplicaStored Acknowledgment(RoundRow row, ReplicaStore store, Record incoming, bool hasUnseen) =>
-        hasUnseen || (store.Lock != default && !incoming.Vector.Descends(row.Record!.Vector))
+        hasUnseen || (store.Lock is not null && !incoming.Vector.Descends(row.Record!.Vector))
             ? new ReplicaStored { Unseen = row.Encoded!.Value.ToArray(), PurgeNumber = merge.Purges.NumberOf(row.Id.Token) }
             : Stored;
 

@@ -353,7 +353,7 @@ internal sealed class StoreReplica
                 break;
             case ReplicaRead read:
                 var row = RowId.Of(read.Key);
-                if (read.Lock != default && _locks.TryLock(row.Token, read.Lock, now, work.Deadline) is { } locked)
+                if (read.Lock is not null && _locks.TryLock(row.Token, read.Lock, now, work.Deadline) is { } locked)
                     _port.Respond(caller, new WorkResponse(work.Number, locked));
                 else if (read.PurgeNumber > 0 && _merge.Purges.ShouldAdopt(row.Token, read.PurgeNumber) && _waitingReads < WaitingReadLimit)
                     ReadAfterAdopting(caller, work, row.Token, read.PurgeNumber);

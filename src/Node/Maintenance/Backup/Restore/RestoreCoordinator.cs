@@ -245,7 +245,6 @@ internal sealed class RestoreCoordinator
     private async Task<RestoreState?> TryJoinAsync(RestoreRequest request)
     {
         if (request.Worker is not { } claim) return null;
-        if (!SupportsWorkers) throw RestoreException.Refused("Workers cannot share a restore until all nodes are upgraded.");
         if (SharedRestore.TryJoin(await ReadAsync().ConfigureAwait(false), request) is { } joined)
             return NotAborted(await SaveAsync(joined).ConfigureAwait(false));
         if (!claim.JoinsOnly) return null;

@@ -254,7 +254,7 @@ internal sealed class QuorumRead
         {
             PurgeNumber = purgeNumber,
             Holder = LeavesStrayCopy && replica != self ? self : default,
-            Lock = _locks?.Lock ?? default,
+            Lock = _locks?.Lock,
         };
         _locks?.Add(replica);
         _coordinator.Send(_operation, replica, read);

@@ -13,8 +13,8 @@ internal sealed class LockedOwners(Coordinator coordinator, Operation operation)
     private long _lockedAt;
     private bool _isRenewed;
 
-    /// <summary>The default unless the operation has a condition that needs one.</summary>
-    public ConditionLock Lock { get; private set; }
+    /// <summary>Null unless the operation has a condition that needs one.</summary>
+    public ConditionLock? Lock { get; private set; }
 
     public void Begin(ReadOnlyMemory<byte> key)
     {
@@ -28,7 +28,7 @@ internal sealed class LockedOwners(Coordinator coordinator, Operation operation)
         _key = default;
         _refusals = 0;
         _isRenewed = false;
-        Lock = default;
+        Lock = null;
     }
 
     /// <summary>Call before each read that takes the locks.</summary>
@@ -53,7 +53,7 @@ internal sealed class LockedOwners(Coordinator coordinator, Operation operation)
     /// </summary>
     public bool TryRenew()
     {
-        if (Lock == default || _isRenewed || coordinator.Now - _lockedAt < ConditionLock.LifetimeMilliseconds / 2) return false;
+        if (Lock is null || _isRenewed || coordinator.Now - _lockedAt < ConditionLock.LifetimeMilliseconds / 2) return false;
         _isRenewed = true;
         return true;
     }
@@ -63,7 +63,7 @@ internal sealed class LockedOwners(Coordinator coordinator, Operation operation)
     {
         if (_owners.Count > 0 && VersionGate.ConditionUnlocks.IsOpenIn(coordinator.Ring!.Document))
         {
-            var unlock = new ConditionUnlock(_key, Lock);
+            var unlock = new ConditionUnlock(_key, Lock!);
             foreach (var owner in _owners) coordinator.SendOneWay(owner, unlock, operation.RingEpoch);
         }
 

@@ -44,7 +44,7 @@ internal sealed class Replication
     private bool _collectsUnseen;
 
     /// <summary>The default unless the write has an exact condition.</summary>
-    private ConditionLock _lock;
+    private ConditionLock? _lock;
 
     /// <summary>The write's ID if it keeps concurrent versions, whose values the owners probably hold; otherwise null.</summary>
     private WriteId? _siblingWrite;
@@ -176,7 +176,7 @@ internal sealed class Replication
     private static ulong Bit(int slot) => 1UL << slot;
 
     /// <summary>Plans a replication from the start, and forgets all responses to the previous one.</summary>
-    public void Reset(Ring ring, in WriteIntent write, bool collectsUnseen, ConditionLock keyLock)
+    public void Reset(Ring ring, in WriteIntent write, bool collectsUnseen, ConditionLock? keyLock)
     {
         Clear();
         (_ring, _partition, _key, _collectsUnseen) = (ring, ring.PartitionOf(write.Token), write.Key, collectsUnseen);
