@@ -215,7 +215,7 @@ public sealed class PeerLaneActorTests : TestKit
         Assert.Equal(now, Expect<LaneWelcome>().Self.PhysicalMilliseconds);
         var hello = Expect<LaneHello>();
         Assert.Equal((now, 0), (hello.PhysicalMilliseconds, _node.Parts.Context.Clocks.LeadMilliseconds));
-        _lane.Tell(new LaneWelcome(hello.Session, Hello() with { PhysicalMilliseconds = now - 4000 }));
+        _lane.Tell(new LaneWelcome(hello.Session, Hello() with { PhysicalMilliseconds = now - 4000 }) { Echo = hello.SentAt });
         AwaitAssert(() => Assert.True(Peer.IsOpen));
         Assert.Equal(4000, _node.Parts.Context.Clocks.LeadMilliseconds);
 

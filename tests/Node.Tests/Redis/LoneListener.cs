@@ -7,6 +7,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace AkkaKv.Node.Tests;
 
 /// <summary>A Redis listener on a <see cref="LoneNode"/>. The test plays the router, and so decides when each command completes.</summary>
+/// <remarks>Pipelines are not ordered, so that their commands become separate requests instead of transactions.</remarks>
 internal sealed class LoneListener : IAsyncDisposable
 {
     private readonly LoneNode _node;
@@ -28,7 +29,7 @@ internal sealed class LoneListener : IAsyncDisposable
     public static async Task<LoneListener> StartAsync(string settings = "", bool hasRing = true, int loops = 1, string memory = "auto")
     {
         var node = new LoneNode(
-            $"akkakv {{ loops = {loops}, memory = {memory}, request.timeout = 60s }}\nakkakv.redis {{ port = 0\n{settings} }}", hasRing: false);
+            $"akkakv {{ loops = {loops}, memory = {memory}, request.timeout = 60s }}\nakkakv.redis {{ port = 0, ordered-pipelines = off\n{settings} }}", hasRing: false);
         var ordinary = new RuleDeclaration(node.Parts.Context.Settings.Redis!.Prefixes[0][..^2], ConflictPolicy.Siblings);
         if (hasRing) node.Parts.Lifecycle.Use(new Ring(node.Document with { ConflictRules = [ordinary.ToRule()] }));
         node.Time.AdjustTime(DateTimeOffset.UtcNow);

@@ -151,7 +151,8 @@ public sealed class IdleClientTests(ITestOutputHelper output)
             _nodes.Time.Advance(TimeSpan.FromMilliseconds(StepMilliseconds));
             _nodes.Dispatcher.Tick();
             _nodes.Dispatcher.Pump();
-            foreach (var sent in _nodes.TakeSent().Where(sent => !_hung.Contains(sent.Node))) Respond(sent);
+            var overLanes = _nodes.TakeSent().Where(sent => !sent.Node.StartsWith("http", StringComparison.Ordinal));
+            foreach (var sent in overLanes.Where(sent => !_hung.Contains(sent.Node))) Respond(sent);
             var acknowledging = _nodes.AckRequests.Except(_hung).ToList();
             _nodes.AckRequests.Clear();
             acknowledging.ForEach(node => _nodes.AcknowledgeFrames(node));

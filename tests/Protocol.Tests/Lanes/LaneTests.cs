@@ -121,8 +121,8 @@ public class LaneTests
     {
         var outbox = new LaneOutbox(new LaneSettings { QueueBytes = int.MaxValue });
         outbox.Open(1);
-        Assert.False(outbox.TryEnqueue(1, MessageKind.ReplicaStore, new byte[LaneInbox.MaximumMessageBytes + 1], long.MaxValue));
-        Assert.True(outbox.TryEnqueue(2, MessageKind.ReplicaStore, new byte[LaneInbox.MaximumMessageBytes], long.MaxValue));
+        Assert.False(outbox.TryEnqueue(1, MessageKind.ReplicaStore, new byte[LaneInbox.MaximumMergedBytes + 1], long.MaxValue));
+        Assert.True(outbox.TryEnqueue(2, MessageKind.ReplicaStore, new byte[LaneInbox.MaximumMergedBytes], long.MaxValue));
     }
 
     [Fact]

@@ -63,7 +63,12 @@ public class ProtocolCodecTests
     [Fact]
     public void Enumerations_on_the_wire_are_frozen()
     {
-        Assert.Equal("WantedReplicas=1 LargeRings=2 KeepConcurrent=3 MergedRecords=4 NodeReports=5 StrongKeys=6 CounterExpiry=7 StrongRecovery=8 RowStreams=9 KeyIndex=10 Gossip=11 Reclaim=12 AccessControl=13 Restore=15 ProtectedAkkaPort=16 Watch=17 Reservations=18 Channels=19 RestoreConflicts=20 OverdueWrites=21 PartitionPromises=25 Transactions=26 PasswordRotation=30 VectorReads=31 StepVectors=32 SloppyReads=33 Relays=34 DeleteHorizons=36 SecondCopies=38 ThirdCopies=43 DelegatedHints=44 PartitionSurveys=46 SharedRestores=47 IdleClientLanes=49 RingDeltas=50 ChangeLogs=51 RequiresLogin=52 Version030=100 Version040=101 Version050=102 Version060=103", string.Join(' ', Enum.GetValues<NodeFeature>().Select(feature => $"{feature}={(int)feature}")));
+        Assert.Equal(
+            "StrongKeys=6 Restore=15 ProtectedAkkaPort=16 Channels=19 Transactions=26 SecondCopies=38 ThirdCopies=43 IdleClientLanes=49 RequiresLogin=52",
+            string.Join(' ', Enum.GetValues<NodeFeature>().Select(feature => $"{feature}={(int)feature}")));
+        Assert.Equal(
+            "None=0 Version030=100 Version040=101 Version050=102 Version060=103",
+            string.Join(' ', Enum.GetValues<ClusterVersion>().Select(version => $"{version}={(int)version}")));
         Assert.Equal(
             "Overloaded=1 ReadOnly=2 Unreadable=3 StaleRing=4 Expired=5 Unreachable=6 TooManySiblings=7 Changed=20 Overdue=21 TreeNotReady=40 NotComparable=41 " +
             "StalePurge=50 VectorFull=51 Unconfirmed=60 Rebuilding=61 IndexNotReady=62 NoSpace=63 MissingValues=64 NotRelayed=65 LockedByYounger=66 LockedByOlder=67",

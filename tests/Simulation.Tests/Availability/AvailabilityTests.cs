@@ -9,7 +9,7 @@ public sealed class AvailabilityTests(ITestOutputHelper output)
     [Trait("Category", "Slow")]
     public void Every_operation_should_need_only_the_replicas_of_its_own_keys() => Seeds.Run(
         output, "availability", 25, AvailabilityRun.Run,
-        "upgraded", "renamed", "forwarded", "backup running", "intent recovered", "writer replaced");
+        "renamed", "forwarded", "backup running", "intent recovered", "writer replaced");
 
     [Fact]
     public void Every_operation_on_an_ordinary_key_should_need_only_a_sloppy_quorum() => Seeds.Run(

@@ -154,6 +154,7 @@ internal sealed class ListingCluster : ICoordinatorPort
             case ReplicaScan scan:
                 var rows = records.Select(row => new ReplicaRow(RowKey.Of(Bytes(row.Key)), row.Value))
                     .Where(row => new KeyBounds(scan.From, scan.Until).Contains(row.RowKey))
+                    .Where(row => RowKey.KeyOf(row.RowKey).Span.StartsWith(scan.KeyPrefix.Span))
                     .OrderBy(row => row.RowKey, Comparer<ReadOnlyMemory<byte>>.Create(KeyBounds.Compare)).ToList();
                 return new ReplicaRows([.. rows.Take(scan.LimitRows)], IsEnd: rows.Count <= scan.LimitRows);
             default:

@@ -30,11 +30,13 @@ public sealed class KeyQueueTests : RedisScenario
     }
 
     [Fact]
-    public void Commands_on_different_keys_should_overlap()
+    public void Commands_on_different_keys_should_overlap_if_pipelines_are_not_ordered()
     {
-        var replies = Task.WhenAll(Client.SendAsync("INCR a"), Client.SendAsync("SET b 1"), Client.SendAsync("MGET c"));
-        Assert.Equal("Get Put Get", Server.Sent);
-        Assert.Equal(["Integer 1", "Status OK", "Array [Null]"], Client.Wait(replies));
+        var server = new SimRedisServer(Server.Node, ordersPipelines: false);
+        var client = server.Connect();
+        var replies = Task.WhenAll(client.SendAsync("INCR a"), client.SendAsync("SET b 1"), client.SendAsync("GET c"));
+        Assert.Equal("Get Put Get", server.Sent);
+        Assert.Equal(["Integer 1", "Status OK", "Null"], client.Wait(replies));
     }
 
     [Fact]

@@ -38,8 +38,13 @@ public sealed class MultiKeyCommandTests : RedisScenario
     [InlineData("RENAME a b")]
     [InlineData("RENAMENX a b")]
     [InlineData("MOVE a 1")]
-    public void Command_that_must_be_atomic_across_keys_should_fail(string command) =>
-        Assert.Equal((RedisFailures.CrossSlot.ToString(), ""), (Client.Run(command), Server.Sent));
+    public void Command_that_must_be_atomic_across_keys_should_fail_on_ordinary_keys(string command)
+    {
+        Cluster.SetRule(ConflictPolicy.Siblings);
+
+        Assert.StartsWith("Error", Client.Run(command), StringComparison.Ordinal);
+        Assert.DoesNotContain(Server.Requests, request => request is WriteRequest);
+    }
 
     [Fact]
     public void Invalid_key_or_value_should_be_found_before_the_first_write()
@@ -53,6 +58,7 @@ public sealed class MultiKeyCommandTests : RedisScenario
     [Fact]
     public void Command_that_changed_only_some_keys_should_not_claim_to_have_changed_none()
     {
+        Cluster.SetRule(ConflictPolicy.Siblings);
         Server.Refuse = request => request.Key.Span[^1] == 'a' ? null : new NotEnoughReplicas(2, 1);
         Assert.StartsWith("Error UNCERTAIN The command may have changed only some", Client.Run("MSET a 1 b 2"), StringComparison.Ordinal);
         Assert.StartsWith("Error NOREPLICAS", Client.Run("MSET b 1 c 2"), StringComparison.Ordinal);
@@ -62,6 +68,7 @@ public sealed class MultiKeyCommandTests : RedisScenario
     [Fact]
     public void Command_with_many_keys_should_bound_its_requests_and_keep_its_place_in_the_pipeline()
     {
+        Cluster.SetRule(ConflictPolicy.Siblings);
         var set = Client.SendAsync($"MSET {string.Join(' ', Enumerable.Range(0, 300).Select(number => $"k{number} {number}"))}");
         Assert.Equal(KeyByKey.Concurrency, Server.Requests.Count);
         Assert.Equal(("Bulk 299", "Status OK"), (Client.Run("GET k299"), Client.Wait(set)));

@@ -7,8 +7,6 @@ public sealed class TransactionTests : RedisScenario
 {
     private const string Aborted = "Error EXECABORT Transaction discarded because of previous errors. The first was: ";
 
-    private static readonly string CrossSlot = RedisFailures.CrossSlot.ToString();
-
     [Theory]
     [InlineData("MULTI; SET k 1; INCR k; MGET k k; UNLINK k; EXEC", "Array [Status OK, Integer 2, Array [Bulk 2, Bulk 2], Integer 1]")]
     [InlineData("MULTI; SET k a; INCR k; GET k; EXEC", "Array [Status OK, Error ERR value is not an integer or out of range, Bulk a]")]
@@ -30,8 +28,12 @@ public sealed class TransactionTests : RedisScenario
     public void Last_reply_should_be_as_in_Redis(string commands, string reply) => Assert.Equal(reply, Client.Run(commands).Split("; ")[^1]);
 
     [Fact]
-    public void Failed_WATCH_should_abort_the_transaction() =>
-        Assert.StartsWith(Aborted + "CROSSSLOT", Client.Run("WATCH k other; MULTI; SET k v; EXEC").Split("; ")[^1], StringComparison.Ordinal);
+    public void Failed_WATCH_should_abort_the_transaction()
+    {
+        Client.Rights = key => key.EndsWith("denied", StringComparison.Ordinal) ? AccessRight.None : AccessRight.Write;
+
+        Assert.StartsWith(Aborted + "NOPERM", Client.Run("WATCH k denied; MULTI; SET k v; EXEC").Split("; ")[^1], StringComparison.Ordinal);
+    }
 
     [Theory]
     [InlineData("MULTI; SET k v; EXEC", Aborted + "NOREPLICAS")]
@@ -43,19 +45,6 @@ public sealed class TransactionTests : RedisScenario
         Server.Refuse = _ => null;
 
         Assert.StartsWith(reply, Client.Run(commands).Split("; ")[^1], StringComparison.Ordinal);
-    }
-
-    [Theory]
-    [InlineData("MULTI; SET k v; SET other v; EXEC")]
-    [InlineData("MULTI; SET k v; GET other; EXEC")]
-    [InlineData("MULTI; MSET k v other v; EXEC")]
-    [InlineData("MULTI; SET k v; RENAME k other; EXEC")]
-    [InlineData("MULTI; SET k v; SELECT 1; SET k v; EXEC")]
-    [InlineData("WATCH other; MULTI; SET k v; EXEC")]
-    public void Second_key_should_fail_before_any_change(string commands)
-    {
-        Assert.EndsWith(CrossSlot, Client.Run(commands), StringComparison.Ordinal);
-        Assert.DoesNotContain(Server.Requests, request => request is Put or Delete);
     }
 
     [Theory]
@@ -82,25 +71,6 @@ public sealed class TransactionTests : RedisScenario
         Client.Run("SET k v; WATCH k");
         BeforeNextWrite("SET k other");
         Assert.EndsWith("NullArray; Bulk other", Client.Run("MULTI; SET k mine; EXEC; GET k"), StringComparison.Ordinal);
-    }
-
-    [Theory]
-    [InlineData("GET k", "Array [Status OK]; Bulk mine")]
-    [InlineData("SET k other; DEL k", "NullArray; Null")]
-    public void Watch_of_a_missing_key_should_be_exact_if_its_coordinator_fails_before_the_commit(string meanwhile, string replies)
-    {
-        Client.Run("WATCH k");
-        Server.Refuse = request =>
-        {
-            if (request is not Put) return null;
-            Server.Refuse = _ => null;
-            Servers[0].Node.Crash();
-            foreach (var survivor in Servers.Skip(1)) survivor.Node.Believe(Servers[0].Node, isReachable: false);
-            Assert.DoesNotContain("Error", Other.Run(meanwhile), StringComparison.Ordinal);
-            return null;
-        };
-
-        Assert.EndsWith(replies, Client.Run("MULTI; SET k mine; EXEC; GET k"), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -130,12 +100,11 @@ public sealed class TransactionTests : RedisScenario
     public void Large_replies_that_wait_for_their_commit_should_be_bounded()
     {
         var large = RespValue.Bulk(new byte[1 << 20]);
-        var session = new RedisSession(Server.Services, Client);
         var replies = Client.Wait(Task.WhenAll(RunAsync("a"), RunAsync("b"), RunAsync("c")));
         Assert.Equal([RespKind.Error, RespKind.Array, RespKind.Array], replies.Select(reply => reply.Kind).Order());
         Assert.Equal(("Integer 2", 0), (Client.Run("EXISTS a b c"), Server.Services.Keys.UncommittedReplies.Used));
 
-        Task<RespValue> RunAsync(string key) => CommandExecutor.RunAsync(session, Script(transaction =>
+        Task<RespValue> RunAsync(string key) => CommandExecutor.RunAsync(new RedisSession(Server.Services, Client), Script(transaction =>
         {
             transaction.Call(CommandArguments.Of("INCR", key));
             return new(RespValue.Array([.. Enumerable.Repeat(large, 50)]));
@@ -181,7 +150,7 @@ public sealed class TransactionTests : RedisScenario
     }
 
     [Fact]
-    public void Aborted_script_should_leave_no_change_in_its_batch()
+    public void Script_that_needs_a_second_key_should_keep_its_place_in_the_pipeline()
     {
         var script = Script(async transaction =>
         {
@@ -190,14 +159,7 @@ public sealed class TransactionTests : RedisScenario
             return RespValue.Ok;
         });
         var replies = Task.WhenAll(Client.SendAsync("INCR k"), Client.SendAsync(script, "eval", "", "1", "k"), Client.SendAsync("INCR k"));
-        Assert.Equal(["Integer 1", CrossSlot, "Integer 2"], Client.Wait(replies));
-    }
-
-    [Fact]
-    public void Script_that_chooses_a_new_key_in_every_run_should_fail()
-    {
-        var runs = 0;
-        Assert.Equal(CrossSlot, Client.Wait(Client.SendAsync(Script(transaction => CallAsync(transaction, $"INCR k{runs++}")), "eval", "", "0")));
+        Assert.Equal(["Integer 1", "Status OK", "Integer 101"], Client.Wait(replies));
     }
 
     [Theory]

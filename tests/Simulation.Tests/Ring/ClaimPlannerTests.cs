@@ -260,8 +260,7 @@ public sealed class ClaimPlannerTests
         Assert.Throws<InvalidDataException>(() => new Ring(ring with { Partitions = [.. ring.Partitions.Skip(1)] }));
         Assert.Throws<InvalidDataException>(() => new Ring(ring with { Partitions = [ring.Partitions[0] with { Owners = [0, 0] }] }));
         Assert.Throws<InvalidDataException>(() => new Ring(ring with { Partitions = [ring.Partitions[0] with { Owners = [0, 3] }] }));
-        Assert.Throws<InvalidDataException>(() => new Ring(ring with { Partitions = [ring.Partitions[0] with { Owners = [0] }] }));
-        Assert.Throws<InvalidDataException>(() => new Ring(ring with { DataCenters = [new("dc1", 1), new("dc2", 1)] }));
+        Assert.Throws<InvalidDataException>(() => new Ring(ring with { Partitions = [ring.Partitions[0] with { Next = [1, 1], Phase = MovePhase.Pending }] }));
     }
 
     private static RingMember Member(int place, string dataCenter, string rack, int weight) => new(

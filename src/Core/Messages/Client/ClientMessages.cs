@@ -68,9 +68,6 @@ public readonly record struct WriteCondition(WriteConditionKind Kind, string Tex
     /// <summary>The expected <c>ETag</c> (without quotes) or version; empty for other conditions.</summary>
     public string Text { get => field ?? ""; init => field = UnicodeText.Checked(value); } = UnicodeText.Checked(Text);
 
-    /// <summary>True for a <see cref="StillMissing"/> condition. Not serialized, so this node must coordinate the write.</summary>
-    internal bool ComparesTag { get; private init; }
-
     /// <summary>
     /// True if the writer can merge siblings, and uses the condition only to avoid them. On an ordinary key, such a write is as available
     /// as one without a condition, and two that start from the same state can both succeed.
@@ -79,10 +76,6 @@ public readonly record struct WriteCondition(WriteConditionKind Kind, string Tex
 
     /// <summary>True if at most one of the writes that start from the same state may succeed.</summary>
     internal bool IsExact => Kind != WriteConditionKind.None && !IsAdvisory;
-
-    /// <summary>Holds if a strong key has had no value since it was read with this <see cref="KeyRead.Tag"/>.</summary>
-    internal static WriteCondition StillMissing(ulong tag) =>
-        new(WriteConditionKind.DoesNotExist, tag.ToString(CultureInfo.InvariantCulture)) { ComparesTag = true };
 }
 
 /// <summary>The kinds of <see cref="WriteCondition"/>. The numeric values are part of the wire format.</summary>

@@ -18,15 +18,8 @@ internal sealed record Reserve : WriteRequest
 
     /// <summary>How long the other writers wait at most. Zero only reads the key, and ends this writer's reservation.</summary>
     public TimeSpan Duration { get; init; }
-
-    /// <summary>True if this node must coordinate the request, so that the others need not support it. Not serialized.</summary>
-    internal bool IsLocal { get; init; }
 }
 
 /// <summary>The response to a <see cref="Reserve"/> for a key without a value.</summary>
 /// <param name="Revision">The key's revision.</param>
-internal sealed record NoValue(ulong Revision) : ClientReply
-{
-    /// <summary>The key's <see cref="KeyRead.Tag"/> if the request was <see cref="Reserve.IsLocal"/>. Not serialized.</summary>
-    internal ulong? Tag { get; init; }
-}
+internal sealed record NoValue(ulong Revision) : ClientReply;

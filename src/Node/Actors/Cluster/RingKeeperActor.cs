@@ -581,7 +581,8 @@ internal sealed class RingKeeperActor : ReceiveActor, IWithTimers
         {
             _rings.Use(encoded);
             _life.Hold(ring);
-            _changes.OnHeld(ring);
+            // No other actor may see a held ring.
+            Context.ActorSelection(RingChangesActor.Path).Tell(new RingChanged(ring));
             return;
         }
 

@@ -9,16 +9,11 @@ namespace AkkaKv.Node;
 internal readonly record struct KeyVersion(string? ETag, ulong? Tag)
 {
     /// <summary>The condition that holds while the key has this value, or still has none.</summary>
-    public WriteCondition Condition => this switch
-    {
-        { ETag: { } etag } => new(WriteConditionKind.ETagIs, etag),
-        { Tag: { } tag } => WriteCondition.StillMissing(tag),
-        _ => new(WriteConditionKind.DoesNotExist),
-    };
+    public WriteCondition Condition => ETag is { } etag ? new(WriteConditionKind.ETagIs, etag) : new(WriteConditionKind.DoesNotExist);
 
     public static KeyVersion Of(ClientReply read)
     {
-        if (read is not Found found) return new(null, (read as NoValue)?.Tag);
+        if (read is not Found found) return new(null, null);
         var hasRevision = ulong.TryParse(found.Version, NumberStyles.None, CultureInfo.InvariantCulture, out var revision);
         return new(found.ETag, hasRevision ? KeyRead.TagOf(revision, isUnwritten: false) : null);
     }

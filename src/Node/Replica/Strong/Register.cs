@@ -225,7 +225,6 @@ internal sealed record Register
     private bool Meets(WriteCondition condition) => condition.Kind switch
     {
         WriteConditionKind.None => true,
-        WriteConditionKind.DoesNotExist when condition.ComparesTag => IsDeleted && condition == WriteCondition.StillMissing(Tag),
         WriteConditionKind.DoesNotExist => IsDeleted,
         WriteConditionKind.Exists => !IsDeleted,
         WriteConditionKind.ETagIs => !IsDeleted && condition.Text == ETag,

@@ -99,8 +99,7 @@ internal sealed class RegisterCall(ClientRequest request, Action<ClientReply> re
     /// <summary>Builds the response to a read.</summary>
     public ClientReply Shown(Register register, long now)
     {
-        if (register.IsDeleted && Request is Reserve reserve)
-            return new NoValue(register.Revision) { Tag = reserve.IsLocal ? register.Tag : null };
+        if (register.IsDeleted && Request is Reserve) return new NoValue(register.Revision);
         if (register.IsDeleted) return new NotFound(ContextOf(register));
         var omitsMetadata = Request.OmitsMetadata && register.Before is null;
         var version = omitsMetadata ? "" : register.Version;

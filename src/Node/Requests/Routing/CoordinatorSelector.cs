@@ -30,9 +30,8 @@ internal sealed class CoordinatorSelector<TClient>
     public ReplicaId? Select(RoutedRequest<TClient> routed, Ring ring)
     {
         // A listing reads from all nodes, so forwarding it would gain nothing. This node coordinates it even if its own stores are down.
-        // A vectored read, a local reservation and a condition on a tag cannot be sent to another node.
-        if (routed.Request is IOrderedListing or ReadKeys or Reserve { IsLocal: true } or WriteRequest { Condition.ComparesTag: true })
-            return routed.Tried is { Count: > 0 } ? null : _environment.Self;
+        // A vectored read cannot be sent to another node.
+        if (routed.Request is IOrderedListing or ReadKeys) return routed.Tried is { Count: > 0 } ? null : _environment.Self;
         Use(routed, ring);
         if (routed.Request is StepVector)
         {

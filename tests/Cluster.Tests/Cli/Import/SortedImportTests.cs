@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text;
+using System.Text.Json;
 using AkkaKv.Node;
 using Element = System.ReadOnlyMemory<byte>[];
 
@@ -58,7 +59,7 @@ public sealed class SortedImportTests
 
         foreach (var part in parts) await writer.WriteAsync(row, part, RespondAsync, CancellationToken.None);
 
-        Assert.Equal(600, CollectionPart.Decode(Assert.Single(sent)).Elements.Count);
+        Assert.Equal(600, JsonElement.Parse(Assert.Single(sent)).GetProperty("elements").GetArrayLength());
         Assert.Equal("600 elements read, 600 stored", progress.ToString());
 
         Task<KvResponse?> RespondAsync(KvRow request)

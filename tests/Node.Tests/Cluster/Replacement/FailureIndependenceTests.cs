@@ -123,7 +123,7 @@ public sealed class FailureIndependenceTests
         var cluster = new ReplacementCluster(nodes: 30, partitions: 64) { HasThirdCopies = false };
         cluster.Stop(cluster.Unrelated(2));
 
-        AssertBlocked(cluster, "is not responding either, and a member runs an earlier release or lacks akkakv.cluster.replace-after");
+        AssertBlocked(cluster, "is not responding either, and a member lacks akkakv.cluster.replace-after");
     }
 
     [Fact]

@@ -27,16 +27,6 @@ public sealed class ListingPageTests
     }
 
     [Fact]
-    public async Task Page_should_hold_only_the_wanted_keys_when_a_coordinator_sends_all()
-    {
-        Write(100);
-        var wanted = _keys.Keys.Where(key => key.StartsWith("key-1", StringComparison.Ordinal)).ToList();
-
-        Assert.Equal(wanted, await ListAsync(new Scan { Prefix = "key-1"u8.ToArray() }, pages: 1));
-        Assert.Equal(wanted, await ListAsync(new Scan { Prefix = "key-1"u8.ToArray(), Limit = 3 }, pages: 4));
-    }
-
-    [Fact]
     public async Task Page_should_ask_more_partitions_at_a_time_only_while_it_finds_little()
     {
         await PageAsync(new Scan());

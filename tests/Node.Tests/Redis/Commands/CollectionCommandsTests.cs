@@ -42,8 +42,4 @@ public sealed class CollectionCommandsTests
         Assert.Equal(members, popped.Select(member => ReplyText.Escape(member.Bytes)).Order());
         Assert.False(_keys["s"].Exists);
     }
-
-    [Fact]
-    public void Node_without_transactions_should_refuse_to_create_a_collection() =>
-        new MemoryKeyspace().Check("LPUSH l a => -ERR Lists, sets, sorted sets and streams need transactions...");
 }

@@ -26,23 +26,24 @@ public sealed class LeafFileTests
     }
 
     [Fact]
-    public void Note_should_match_the_golden_file()
+    public void Note_with_short_slices_should_be_read()
     {
         var deltas = new LeafDeltas();
         deltas.Add(RowKey.Of("name"u8), 0, Version(1).Hash("name"u8));
         deltas.Add(RowKey.Of("name"u8), Version(1).Hash("name"u8), Version(1).Hash("name"u8));
         deltas.Add(RowKey.Of("other"u8), Version(1).Hash("other"u8), Version(2).Hash("other"u8));
-        Check("leaf-note-v1", deltas.Note.ToArray());
+        var note = ShortLeafNotes.From(deltas.Note);
+        Check("leaf-note-v1", note);
 
         var read = new List<LeafDelta>();
-        Assert.True(LeafDeltas.TryRead(deltas.Note.Span, read));
+        Assert.True(LeafDeltas.TryRead(note, read));
         Assert.Equal(
             [
                 new(Prefix("name"u8, 20), Version(1).Hash("name"u8), SelectsSubleaf: false),
                 new LeafDelta(Prefix("other"u8, 20), Version(1).Hash("other"u8) ^ Version(2).Hash("other"u8), SelectsSubleaf: false),
             ],
             read);
-        Assert.False(LeafDeltas.TryRead(deltas.Note.Span[..^1], read));
+        Assert.False(LeafDeltas.TryRead(note.AsSpan(..^1), read));
         Assert.False(LeafDeltas.TryRead([2], read));
         Assert.Empty(read);
     }

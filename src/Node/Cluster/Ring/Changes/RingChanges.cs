@@ -39,9 +39,6 @@ internal sealed class RingChanges
     public Task<RingDocument> ChangeAccessAsync(Func<AccessPolicy, AccessPolicy> edit, CancellationToken cancellation = default) =>
         ProposeAsync(ring => AccessEdits.Apply(ring, edit(ring.Access)), cancellation);
 
-    /// <summary>Reports a new held ring, which no other actor may see (<see cref="UpgradeHold"/>).</summary>
-    public void OnHeld(Ring ring) => Actor.Tell(new RingChanged(ring), ActorRefs.NoSender);
-
     /// <summary>Installs a ring on all reachable nodes without a vote (<see cref="RingChange.Recovered"/>).</summary>
     public void Force(RingDocument ring) => Actor.Tell(new RingForced(ring), ActorRefs.NoSender);
 }

@@ -75,9 +75,7 @@ internal sealed class ExecCall(RedisSession session, List<QueuedCommand> command
         return first;
     }
 
-    /// <summary>
-    /// A key's queue can compare only its own key. To compare a missing one, it must bypass the key's coordinator and compete with it.
-    /// </summary>
+    /// <summary>A key's queue can compare only its own key, and only if it had a value.</summary>
     private bool StartsInEngine()
     {
         if (watched is { Tags.Count: > 1 }) return true;

@@ -7,12 +7,7 @@ namespace AkkaKv.Node;
 internal sealed class CallOperation(CompoundCall call, byte[] key, RespValue? writeError)
     : KeyOperation(key, call.MayWrite && writeError is null ? KeyAccess.Update : KeyAccess.Read)
 {
-    public override ReadLevel ReadLevel => call.Watched switch
-    {
-        null => base.ReadLevel,
-        { WasFirstMissing: true } => ReadLevel.Tag,
-        _ => ReadLevel.ETag,
-    };
+    public override ReadLevel ReadLevel => call.Watched is null ? base.ReadLevel : ReadLevel.ETag;
 
     public override bool UsesTag => call.Watched is not null;
 

@@ -7,9 +7,6 @@ internal enum ReadLevel
 {
     Value,
     ETag,
-
-    /// <summary>Also the <see cref="KeyVersion.Tag"/> of a key without a value, which takes a consensus round on this node.</summary>
-    Tag,
 }
 
 /// <summary>A call in a <see cref="KeyQueue"/>. It may be applied several times, but completes once.</summary>

@@ -105,7 +105,6 @@ internal sealed class OneKeyCommit(KeyQueues queues, byte[] key, WaitingOperatio
     /// <summary>Chooses the cheapest read that serves the operations.</summary>
     private ClientRequest ChooseRead(ReadNeeds needs, bool isStrong, long deadline)
     {
-        if (isStrong && needs.Level == ReadLevel.Tag) return Reservation(0, deadline) with { IsLocal = true };
         if (isStrong && needs.MayUpdate && _reservingBatches > 0) return Reservation(_reservationMilliseconds, deadline);
         var omitsMetadata = needs.Level == ReadLevel.Value || !isStrong;
         var get = new Get(key) { OmitsMetadata = omitsMetadata, ReturnsHead = true, Timeout = TimeoutUntil(deadline) };
