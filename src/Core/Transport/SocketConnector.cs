@@ -20,7 +20,18 @@ internal static class SocketConnector
     public static async ValueTask<Stream> ConnectHttpAsync(SocketsHttpConnectionContext context, CancellationToken cancellationToken)
     {
         var socket = await ConnectAsync(context.DnsEndPoint.Host, context.DnsEndPoint.Port, cancellationToken).ConfigureAwait(false);
-        return new NetworkStream(socket, ownsSocket: true);
+        try
+        {
+            // The handler reads this property next. If the peer has reset the connection, it would throw a SocketException there, which
+            // no caller expects. An error here becomes an HttpRequestException, and the socket remembers the value.
+            _ = socket.RemoteEndPoint;
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
     }
 
     /// <summary>Connects a socket for asynchronous I/O.</summary>

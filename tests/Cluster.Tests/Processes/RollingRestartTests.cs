@@ -1,4 +1,5 @@
 using System.Net;
+using AkkaKv.Protocol;
 using AkkaKv.Testing;
 
 namespace AkkaKv.Cluster.Tests;
@@ -52,7 +53,8 @@ public sealed class RollingRestartTests
     /// <summary>Readiness probes, polled slightly more often than Kubernetes does.</summary>
     private sealed class Probes : IDisposable
     {
-        private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(1) };
+        private readonly HttpClient _http =
+            new(new SocketsHttpHandler { ConnectCallback = SocketConnector.ConnectHttpAsync }) { Timeout = TimeSpan.FromSeconds(1) };
         private readonly string?[] _missing = [.. Enumerable.Repeat("not probed yet", Nodes)];
 
         public Probes(ProcessCluster cluster, CancellationToken stop) =>

@@ -152,7 +152,7 @@ public sealed partial class StreamingTests(ITestOutputHelper output) : IDisposab
             {
                 return await RingMoves.AreDoneAsync(_http, Enumerable.Range(0, 4).Select(cluster.AddressOf));
             }
-            catch (HttpRequestException)
+            catch (Exception e) when (e is HttpRequestException or System.Net.Sockets.SocketException)
             {
                 // A node restarts itself when its full disk has space again.
                 return false;

@@ -33,6 +33,26 @@ public sealed class SocketConnectorTests
         }
     }
 
+    /// <summary>About one reset in a hundred arrives between the handshake and the handler's first use of the socket.</summary>
+    [Fact]
+    public async Task Http_request_should_fail_with_the_usual_exception_whenever_a_reset_arrives()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        using var http = new HttpClient(new SocketsHttpHandler { ConnectCallback = SocketConnector.ConnectHttpAsync, UseProxy = false });
+        using var stop = new CancellationTokenSource();
+        var resets = Task.Run(async () =>
+        {
+            while (true) (await listener.AcceptSocketAsync(stop.Token)).Close(timeout: 0);
+        });
+
+        for (var attempt = 0; attempt < 1_000; attempt++)
+            await Assert.ThrowsAsync<HttpRequestException>(() => http.GetAsync(new Uri($"http://{listener.LocalEndpoint}/")));
+
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => resets);
+    }
+
     [Fact]
     public async Task Slow_address_should_connect_after_the_others_have_failed()
     {
