@@ -11,6 +11,13 @@ public sealed class FailoverSimulationTests(ITestOutputHelper output)
         "returned while a node stays down", "returned after a removal", "crashed before storing hints", "marked as remote",
         "pinned request failed", "condition failed", "deleted a key that another data center had not replicated");
 
+    /// <summary>The move waits for the data center that stays down, and a third one has hints for the arriving owners.</summary>
+    [Fact]
+    public void Lag_should_end_while_an_outage_blocks_a_move() =>
+        Assert.Superset(
+            new HashSet<string> { "returned after a removal", "returned while a data center stays down" },
+            FailoverRun.Run(seed: 133, trace: null).Keys.ToHashSet());
+
     [Theory]
     [InlineData(nameof(FailoverBug.StaysAtTiebreaker))]
     [InlineData(nameof(FailoverBug.LostHintsForgotten))]
