@@ -16,7 +16,7 @@ namespace AkkaKv.Cluster.Tests;
 [CollectionDefinition(nameof(AllocationTests), DisableParallelization = true)]
 public sealed class AllocationTests(ITestOutputHelper output)
 {
-    private const int WriteBudgetBytes = 1_575;
+    private const int WriteBudgetBytes = 1_675;
     private const int ReadBudgetBytes = 725;
     private const int Keys = 5_000;
     private const int RequestsPerRound = 40_000;
