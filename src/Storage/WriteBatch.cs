@@ -46,10 +46,7 @@ public sealed class WriteBatch
     public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => Add(RowKind.Put, key, value);
 
     /// <summary>Sets a value that repeats large parts of the key's previous one. The commit log then stores only the rest.</summary>
-    /// <remarks>
-    /// The ranges are hints: the store checks them, and ignores any that are wrong or out of order. Releases before 0.4.0 cannot replay a
-    /// log with such a row.
-    /// </remarks>
+    /// <remarks>The ranges are hints: the store checks them, and ignores any that are wrong or out of order.</remarks>
     /// <exception cref="ArgumentException">The key is empty or too long, or the batch would exceed <see cref="LimitBytes"/>.</exception>
     public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, ReadOnlySpan<ReusedRange> reused)
     {

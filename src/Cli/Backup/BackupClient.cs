@@ -110,7 +110,7 @@ internal sealed class BackupClient(KvClient client, TimeSpan timeout) : IBackupS
             var minimumToken = ulong.Parse(metadata.MinimumFencingToken, CultureInfo.InvariantCulture);
             return new ClusterMetadata(metadata.Time, ring, RingCodec.Decode(ring), minimumToken)
             {
-                Uptime = TimeSpan.FromMilliseconds(metadata.UptimeMs ?? 0),
+                Uptime = TimeSpan.FromMilliseconds(metadata.UptimeMs),
                 Marks = metadata.Marks ?? [],
                 SpansDataCenters = metadata.Local is not null,
                 Local = metadata.Local is { } local && (local.IsRequired || PrefersLocal) ? ScopeOf(local, metadata.Time) : null,

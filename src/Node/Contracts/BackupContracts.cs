@@ -16,8 +16,8 @@ internal sealed record BackupMetadataResponse
     [Description("The responding node's akkakv.locks.minimum-token, in decimal.")]
     public string MinimumFencingToken { get; set; } = "0";
 
-    [Description("The time since the responding node started. Absent if the node lacks /cluster/backup:changes.")]
-    public long? UptimeMs { get; set; }
+    [Description("The time since the responding node started.")]
+    public long UptimeMs { get; set; }
 
     [Description("The marks of the latest recorded backups, one for each chain.")]
     public IReadOnlyList<string>? Marks { get; set; }

@@ -10,7 +10,7 @@ namespace AkkaKv.Node;
 /// <param name="Elements">Each element is a few strings, such as a member and its score.</param>
 internal sealed record CollectionPart(long Offset, IReadOnlyList<ReadOnlyMemory<byte>[]> Elements)
 {
-    /// <summary>The limit in exports, and of nodes before 0.3.0.</summary>
+    /// <summary>The limit in exports.</summary>
     public const int MaximumElements = 256;
 
     /// <summary>The limit for a request. Elements in the order of the tree share their pages, so a part can have more.</summary>

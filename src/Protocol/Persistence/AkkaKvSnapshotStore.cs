@@ -56,7 +56,7 @@ internal sealed class AkkaKvSnapshotStore : SnapshotStore
         var row = await _log.LoadAsync(persistenceId, range, cancellationToken).ConfigureAwait(false);
         if (_shared is not null)
         {
-            // During a rolling upgrade, an earlier release may have saved a later snapshot.
+            // Both prefixes may have snapshots from the time of an upgrade, and the shared one may have the later.
             if (row is not null) range = range with { Least = row.SequenceNr + 1 };
             row = await _shared.LoadAsync(persistenceId, range, cancellationToken).ConfigureAwait(false) ?? row;
         }

@@ -8,7 +8,7 @@ namespace AkkaKv.Node.Tests;
 [Soak("backup")]
 public sealed class BackupEndpointsTests
 {
-    private const string Export = "/cluster/backup:export";
+    private const string Export = "/cluster/backup:export?snapshot=0";
 
     [Fact]
     public async Task Export_should_contain_writes_that_only_a_stopped_node_and_a_fallback_node_acknowledged()
@@ -26,7 +26,7 @@ public sealed class BackupEndpointsTests
         await Task.WhenAll(cluster[1].StopAsync(), cluster[2].StopAsync());
         await Eventually.HoldsAsync(async () => await TestCluster.UpAsync(cluster[0]) == 2, "n1 sees that two nodes are down");
         await Task.WhenAll(Enumerable.Range(0, 200).Select(key => PutAsync(cluster[0], $"sloppy-{key}", "new")));
-        var refused = await cluster.Http.PostAsync($"{Export}?first=0&last=1", "");
+        var refused = await cluster.Http.PostAsync($"{Export}&first=0&last=1", "");
         Assert.Equal((HttpStatusCode.ServiceUnavailable, "BackupIncomplete"), (refused.Status, refused.Error));
         Assert.Contains("n2 (unreachable), n3 (unreachable)", refused.Message, StringComparison.Ordinal);
 
@@ -50,13 +50,14 @@ public sealed class BackupEndpointsTests
         foreach (var route in new[] { "metadata", "export?first=0&last=1", "record" })
             Assert.Equal(HttpStatusCode.Forbidden, (await PostAsync(route, "", Viewer)).Status);
 
-        var ring = RingCodec.Decode((await PostAsync("metadata", "")).Json.GetProperty("ring").GetBytesFromBase64());
+        var ring = RingCodec.Decode((await PostAsync("metadata?snapshot=0", "")).Json.GetProperty("ring").GetBytesFromBase64());
         Assert.Equal(new byte[32], ring.ContextKey);
-        Assert.Equal("WrongCluster", (await PostAsync($"export?first=0&last=1&cluster={Guid.NewGuid()}", "")).Error);
+        Assert.Equal("WrongCluster", (await PostAsync($"export?snapshot=0&first=0&last=1&cluster={Guid.NewGuid()}", "")).Error);
         (string Route, string Body)[] invalid =
         [
-            ("export", ""), ("export?first=2&last=1", ""), ("export?first=-1&last=1", ""), ("export?first=0&last=1", "short"),
-            ("export?first=0&last=1", "a digest of 16 B"), ("export?first=0&last=1", new string('x', 960_016)),
+            ("export?snapshot=0", ""), ("export?snapshot=0&first=2&last=1", ""), ("export?snapshot=0&first=-1&last=1", ""),
+            ("export?snapshot=0&first=0&last=1", "short"), ("export?snapshot=0&first=0&last=1", "a digest of 16 B"),
+            ("export?snapshot=0&first=0&last=1", new string('x', 960_016)),
             ("record", "{"), ("record", """{"id":"<b>","startedAt":"2020-01-01T00:00:00Z"}"""),
             ("record", """{"id":"1","startedAt":"2999-01-01T00:00:00Z"}"""),
         ];
@@ -90,7 +91,7 @@ public sealed class BackupEndpointsTests
         {
             KvResponse response = null!;
             await Eventually.HoldsAsync(
-                async () => (response = await node.Http.PostAsync($"{Export}?first={first}&last={ulong.MaxValue}", "")).Status == HttpStatusCode.OK,
+                async () => (response = await node.Http.PostAsync($"{Export}&first={first}&last={ulong.MaxValue}", "")).Status == HttpStatusCode.OK,
                 () => $"the export succeeds: {response.Text}");
             for (ReadOnlyMemory<byte> rest = response.Body.AsMemory(ExportedRange.Bytes); !rest.IsEmpty;)
             {

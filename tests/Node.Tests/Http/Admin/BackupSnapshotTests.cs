@@ -42,40 +42,7 @@ public sealed class BackupSnapshotTests : IAsyncLifetime
             "the store uses the new ring");
         await AssertLostAsync(second);
         Assert.Equal(HttpStatusCode.BadRequest, (await PostAsync("export?first=0&last=1&snapshot=x")).Status);
-    }
-
-    [Fact]
-    public async Task Node_should_hold_a_snapshot_for_a_client_that_names_none()
-    {
-        await CommitAsync(new Put("a", "1"), new Put("b", "1"));
-        await AssertLostAsync("");
-
-        var ring = await DescribeAsync();
-        await CommitAsync(new Put("a", "2"), new Put("b", "2"));
-        Assert.Equal("a=1 b=1", await ExportAsync(""));
-        Assert.Equal(HttpStatusCode.ServiceUnavailable, (await PostAsync("metadata")).Status);
-        Assert.Equal(HttpStatusCode.OK, (await PostAsync($"metadata?cluster={ring.ClusterId}")).Status);
-
-        // Another generation prevents the client from resuming the earlier backup.
-        Assert.NotEqual(ring.Generation, (await DescribeAsync()).Generation);
-        Assert.Equal("a=2 b=2", await ExportAsync(""));
-
-        async Task<RingDocument> DescribeAsync() => RingCodec.Decode((await PostAsync("metadata")).Json.GetProperty("ring").GetBytesFromBase64());
-    }
-
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Client_that_continues_under_the_snapshot_of_another_should_fail(bool hasOtherExported)
-    {
-        await CommitAsync(new Put("a", "1"), new Put("b", "1"));
-        await PostAsync("metadata");
-        if (hasOtherExported) await ExportAsync("");
-
-        Assert.Equal(HttpStatusCode.OK, (await PostAsync($"export?first={ulong.MaxValue - 1}&last={ulong.MaxValue}")).Status);
-
-        Assert.Equal("SnapshotLost", (await PostAsync($"metadata?cluster={Parts.Context.Ring!.Document.ClusterId}")).Error);
-        Assert.Equal(HttpStatusCode.OK, (await PostAsync("metadata")).Status);
+        Assert.Equal(HttpStatusCode.BadRequest, (await PostAsync("export?first=0&last=1")).Status);
     }
 
     private Task<KvResponse> PostAsync(string step) => _cluster.Http.PostAsync($"/cluster/backup:{step}", "");
