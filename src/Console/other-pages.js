@@ -25,7 +25,7 @@ export function formingPage() {
   const members = h('tbody');
   const settings = ['akkakv.cluster.seed-nodes', 'akkakv.remote.public-host'].map(name => h('code', { class: 'command' }, name));
   const reason = () => `${live.status.node} is waiting for ${live.status.waitingFor}. Keys are unavailable until the ring forms.`;
-  const { element, update } = page('note', 'No ring yet', reason,
+  const { element, update } = page('note', live.status?.health?.headline ?? 'No ring yet', reason,
     h('table', {},
       h('thead', {}, h('tr', {}, h('th', { scope: 'col' }, 'Connected nodes'), h('th', { scope: 'col' }, 'Address'))), members),
     h('section', {},

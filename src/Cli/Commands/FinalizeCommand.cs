@@ -13,7 +13,7 @@ internal static class FinalizeCommand
     public static Command Create(Terminal terminal)
     {
         var command = new Command(
-            "finalize", "Finalize an upgrade. This enables the features that earlier releases cannot read, and rules out a rollback.");
+            "finalize", "Finalize an upgrade. This enables the features that the previous release cannot read, and rules out a rollback.");
         var without = new Option<string[]>("--without")
         {
             Description = "Finalize a held cluster without a member that is lost for good; repeatable",
@@ -24,8 +24,8 @@ internal static class FinalizeCommand
         command.SetAction(async (parsed, cancellationToken) =>
         {
             using var connection = client.Connect(parsed, terminal);
-            var target = TargetOf(parsed.GetValue(without) ?? []);
-            var request = new KvRequest { Method = HttpMethod.Post, Target = target, AttemptLimit = Timeout };
+            var lostMembers = parsed.GetValue(without) ?? [];
+            var request = new KvRequest { Method = HttpMethod.Post, Target = TargetOf(lostMembers), AttemptLimit = Timeout };
             var response = await connection.TryEachServerAsync(request, client.TimeoutOf(parsed), cancellationToken);
             if (!response.IsSuccess) throw AdminQuery.Refusal(response);
             var upgrade = AdminQuery.Read<UpgradeStatus>(response);
@@ -33,11 +33,20 @@ internal static class FinalizeCommand
             var current = Version.Parse(ClusterVersions.NameOf(ClusterVersions.Current));
             if (!Version.TryParse(upgrade.Version, out var nodeVersion) || nodeVersion < current)
                 throw EarlierRelease(response);
-            client.Show(parsed, terminal, response, _ => terminal.WriteLine(
-                $"The upgrade to version {upgrade.FinalizedVersion} is finalized. Earlier releases can no longer run in this cluster."));
+            client.Show(parsed, terminal, response, _ => terminal.WriteLine(Describe(upgrade, lostMembers)));
             return (int)ExitCode.Success;
         });
         return command;
+    }
+
+    private static string Describe(UpgradeStatus upgrade, string[] lostMembers)
+    {
+        if (upgrade.Finalized) return $"The upgrade to version {upgrade.Version} is finalized. The nodes can no longer be rolled back.";
+        var replacement = lostMembers.Length == 0
+            ? ""
+            : $" Replace {string.Join(" and ", lostMembers)} with 'akkakv cluster replace'. Strong keys may fail until then.";
+        return $"The cluster is finalized for version {upgrade.FinalizedVersion}, and is no longer held.{replacement} "
+            + $"To finalize version {upgrade.Version}, run 'akkakv cluster finalize' when all members are up.";
     }
 
     private static string TargetOf(string[] lostMembers) => lostMembers.Length == 0

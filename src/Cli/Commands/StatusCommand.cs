@@ -54,7 +54,10 @@ internal static class StatusCommand
         if (status.ClusterId is null)
         {
             var missing = status.WaitingFor ?? "the others";
-            console.MarkupLineInterpolated($"[yellow]No ring yet.[/] {status.Node} is {status.State}, waiting for {missing}.");
+            if (status.Health is { } held)
+                console.MarkupLine($"{Headline(held)}. {Markup.Escape($"{held.Detail} {status.Node} is waiting for {missing}.")}");
+            else
+                console.MarkupLineInterpolated($"[yellow]No ring yet.[/] {status.Node} is {status.State}, waiting for {missing}.");
         }
         else
         {
@@ -118,7 +121,9 @@ internal static class StatusCommand
 
     private static void Print(UpgradeStatus upgrade, IAnsiConsole console)
     {
-        console.MarkupLineInterpolated($"[yellow]The upgrade to version {upgrade.Version} is not finalized,[/] so it can be rolled back.");
+        var target = upgrade.FinalizedVersion is { } version ? $" to {version}" : "";
+        console.MarkupLineInterpolated(
+            $"[yellow]The upgrade to version {upgrade.Version} is not finalized,[/] so it can be rolled back{target}.");
         foreach (var feature in upgrade.Waiting)
             console.MarkupLineInterpolated($"  Waiting: {feature.Description}");
         foreach (var blocker in upgrade.Blockers)

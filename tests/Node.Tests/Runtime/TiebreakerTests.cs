@@ -84,6 +84,17 @@ public sealed class TiebreakerTests
         Assert.DoesNotContain("All other keys", health.Detail, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("n1", "All keys are available")]
+    [InlineData("n1 n2", "All strong keys are unavailable")]
+    public void Health_verdict_should_not_count_the_votes_of_unverified_disks(string unverified, string headline)
+    {
+        var ring = new Ring(Found("east east east"));
+        var up = MembersOutside(ring, "");
+
+        Assert.Equal(headline, new HealthVerdict(ring, "", up, up) { Unverified = [.. Named(ring, unverified)] }.Decide().Headline);
+    }
+
     private static IEnumerable<ReplicaId> Named(Ring ring, string names) =>
         ring.Members.Where(member => names.Split(' ').Contains(member.Name)).Select(member => member.ReplicaId);
 

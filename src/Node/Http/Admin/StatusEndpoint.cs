@@ -40,6 +40,7 @@ internal static class StatusEndpoint
         var status = ring is null
             ? new ClusterStatus { WaitingFor = node.Lifecycle.WaitingFor, Members = MemberDescriptions.WithoutRing(node) }
             : Describe(node, ring, reports);
+        if (ring is null && node.Context.Hold.Ring is not null) status.Health = HealthVerdict.OfHeldNode();
         status.Node = node.Context.Settings.Name;
         status.State = StateOf(node);
         status.Access = AdminGate.AccessOf(http) == ClusterAccess.Admin ? "admin" : "viewer";
@@ -56,7 +57,7 @@ internal static class StatusEndpoint
         var findings = node.Findings.Update(view);
         return new ClusterStatus
         {
-            Health = HealthVerdict.Of(node, ring),
+            Health = HealthVerdict.Of(node, ring, view),
             ClusterId = document.ClusterId.ToString(),
             RingEpoch = document.Epoch,
             Partitions = document.Partitions.Length,

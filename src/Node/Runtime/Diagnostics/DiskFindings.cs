@@ -48,7 +48,8 @@ internal static class DiskFindings
             yield return new Finding(
                 "disk-unverified", name,
                 $"{name} does not vote on strong keys: too few members have confirmed that its disk is not an old copy.",
-                "Start the members that are down. If they are permanently lost, use 'akkakv cluster recover'.");
+                "Start the members that are down. Replace or remove those that are permanently lost, or, if they are half of all "
+                + "members or more, use 'akkakv cluster recover'.");
         }
 
         if (disk.LostRanges > 0)

@@ -12,20 +12,35 @@ internal sealed class HealthVerdict(Ring ring, string dataCenter, HashSet<Replic
 {
     private readonly ImmutableArray<string> _served = RingHealth.ServedBy(ring, dataCenter);
 
+    /// <summary>The members that do not vote on strong keys, because their disks are not verified.</summary>
+    public HashSet<ReplicaId> Unverified { get; init; } = [];
+
     private int Partitions => ring.Document.Partitions.Length;
 
     private string Place => _served is [{ Length: > 0 } name] ? $" in {name}" : "";
 
-    public static HealthInfo Of(NodeParts node, Ring ring) =>
-        new HealthVerdict(ring, ring.DataCenterOf(node.Context.Self), RingHealth.Readable(node, ring), RingHealth.Writable(node, ring))
-            .Decide();
+    public static HealthInfo Of(NodeParts node, Ring ring, ClusterView view)
+    {
+        var unverified = view.Disks.Where(disk => disk.Info.Unverified == true).Select(disk => disk.Name).ToHashSet();
+        var verdict = new HealthVerdict(
+            ring, ring.DataCenterOf(node.Context.Self), RingHealth.Readable(node, ring), RingHealth.Writable(node, ring))
+        {
+            Unverified = [.. ring.Members.Where(member => unverified.Contains(member.Name)).Select(member => member.ReplicaId)],
+        };
+        return verdict.Decide();
+    }
+
+    /// <summary>The verdict of a node in an <see cref="UpgradeHold"/>.</summary>
+    public static HealthInfo OfHeldNode() =>
+        Verdict(HealthInfo.Critical, "Held for an upgrade", "This node's data is unchanged, but it serves no keys.");
 
     public HealthInfo Decide()
     {
         var unreadable = PartitionsWhere(partition => !HasQuorum(partition, ring.Document.ReadQuorum, readable));
         var unwritable = PartitionsWhere(partition => !HasQuorum(partition, ring.Document.WriteQuorum, writable));
+        var voters = writable.Except(Unverified).ToHashSet();
         var withoutMajority = PartitionsWhere(
-            partition => ring.Conflicts.HasStrong && ring.MajorityOf(partition).Unreachable(writable.Contains) is not null);
+            partition => ring.Conflicts.HasStrong && ring.MajorityOf(partition).Unreachable(voters.Contains) is not null);
         if (unreadable.Count > 0)
         {
             var detail = $"Too few of their replicas{Place} are reachable.";
@@ -42,7 +57,7 @@ internal sealed class HealthVerdict(Ring ring, string dataCenter, HashSet<Replic
         var headline = withoutMajority.Count == Partitions
             ? "All strong keys are unavailable"
             : $"Strong keys are unavailable in {ShareOf(withoutMajority)}";
-        return Verdict(HealthInfo.Critical, headline, $"No majority of their replicas accepts writes. Ordinary keys are available{Place}.");
+        return Verdict(HealthInfo.Critical, headline, $"No majority of their replicas can vote. Ordinary keys are available{Place}.");
     }
 
     private static HealthInfo Verdict(string level, string headline, string detail) =>

@@ -53,6 +53,9 @@ public sealed class StrongRecoveryTests
         await WriteAsync(cluster[2], "o.", "available");
         Assert.Equal("NotEnoughReplicas", (await cluster[2].Http.GetAsync("/kv/s.0")).Error);
         await ReportsAsync(cluster[1], "disk-unverified");
+        await Eventually.HoldsAsync(
+            async () => (await cluster[1].Http.GetAsync("/cluster/status")).Text.Contains("All strong keys are unavailable", StringComparison.Ordinal),
+            "the status reports the outage");
 
         await cluster[0].StartAndServeAsync();
         await ReportsAsync(cluster[0], "disk-outdated");

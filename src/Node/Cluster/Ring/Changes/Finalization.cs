@@ -31,9 +31,10 @@ internal sealed class Finalization(ClusterVersion target, Func<ReplicaId, Cluste
             throw new RingChangeException($"Cannot finalize the upgrade without '{unknown}', which is not a member.");
         if (BlockersOf(ring) is { Count: > 0 } blockers)
         {
+            var alternative = UpgradeHold.Applies(ring) ? " To leave out one that is permanently lost, add --without NAME." : "";
             throw new RingChangeException(
                 $"Cannot finalize the upgrade: {string.Join("; ", blockers)}. "
-                + $"Retry when every member is up and runs version {ClusterVersions.NameOf(target)} or later.");
+                + $"Retry when every member is up and runs version {ClusterVersions.NameOf(target)} or later.{alternative}");
         }
 
         var upgraded = members.Count(member => runningVersionOf(member.ReplicaId) >= target);

@@ -16,7 +16,7 @@ namespace AkkaKv.Node.Tests;
 /// were then stopped, with the moves pending.
 /// </remarks>
 [Trait("Category", "Slow")]
-public sealed class OldClusterTests : IAsyncLifetime
+public sealed class GoldenClusterTests : IAsyncLifetime
 {
     private const string FirstRelease = "72dfee1";
     private const string Version040 = "5b5f64d9";
@@ -28,7 +28,7 @@ public sealed class OldClusterTests : IAsyncLifetime
     private readonly TempDirectory _directory = new();
     private readonly TestNode[] _nodes;
 
-    public OldClusterTests() =>
+    public GoldenClusterTests() =>
         _nodes = [.. Ports.Select((port, index) => new TestNode($"n{index + 1}", _directory[$"n{index + 1}"], port, Ports, Settings))];
 
     private TestNode First => _nodes[0];
@@ -78,7 +78,8 @@ public sealed class OldClusterTests : IAsyncLifetime
         await UntilWaitingAsync(First, "version 0.5.0: n3 is unreachable, so its version is unknown. Start");
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await First.Http.GetAsync("/kv/user/1?r=1")).Status);
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await First.Http.PostAsync("/cluster/plan:remove?node=n3", "")).Status);
-        Assert.Equal(HttpStatusCode.Conflict, (await First.Http.PostAsync("/cluster/finalize", "")).Status);
+        Assert.Equal("Held for an upgrade", ClusterStatus.Parse((await First.Http.GetAsync("/cluster/status")).Body).Health?.Headline);
+        Assert.Contains("add --without NAME", (await First.Http.PostAsync("/cluster/finalize", "")).Message, StringComparison.Ordinal);
 
         Assert.Equal(HttpStatusCode.OK, (await First.Http.PostAsync("/cluster/finalize?without=n3", "")).Status);
 
