@@ -95,7 +95,7 @@ internal sealed class DataCenterSelector(ClientSettings settings, IReadOnlyList<
         }
 
         _polled.Refresh();
-        RecordWatermarks(now);
+        RecordWatermarks();
         CheckFailover(now);
         if (_current != _home.Name) CheckFailback(now);
         if (_current == _home.Name && Array.TrueForAll(_links, Includes)) return;
@@ -118,7 +118,7 @@ internal sealed class DataCenterSelector(ClientSettings settings, IReadOnlyList<
         if (!_home.IsAwaitingResponse || now - _undecidedSince >= _pollInterval) MoveTo(_home.Name, now);
     }
 
-    private void RecordWatermarks(long now)
+    private void RecordWatermarks()
     {
         foreach (var link in _polled.Links)
         {

@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-
 namespace AkkaKv.Protocol;
 
 /// <summary>The limits for one direction of a lane.</summary>

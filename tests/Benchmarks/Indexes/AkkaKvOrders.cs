@@ -29,7 +29,7 @@ internal sealed class AkkaKvOrders(AkkaKvServers servers, CancellationToken stop
 
     public IEnumerable<string> DataFiles => servers.Nodes.SelectMany(node => LargeCluster.Files(node, "*.sst"));
 
-    private IAkkaKvClient Client => _driver.ClientOf(0);
+    private AkkaKvClient Client => _driver.ClientOf(0);
 
     public static async Task<IOrderStore> StartAsync(IndexOptions options, string folder, CancellationToken stop)
     {

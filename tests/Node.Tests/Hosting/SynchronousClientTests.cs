@@ -32,7 +32,7 @@ public sealed class SynchronousClientTests(SharedCluster shared)
         var probe = trusting.ProbeAsync(trusting.Addresses[0], blocks: true);
 
         Assert.True(probe.IsCompleted);
-        Assert.NotNull((await probe).ClusterId);
+        Assert.NotEqual(Guid.Empty, (await probe).ClusterId);
         var error = await Assert.ThrowsAsync<IOException>(() => untrusting.ProbeAsync(untrusting.Addresses[0], blocks: true));
         Assert.Contains("certificate", error.Message, StringComparison.Ordinal);
     }

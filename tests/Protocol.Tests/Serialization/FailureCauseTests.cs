@@ -1,5 +1,3 @@
-using Kind = AkkaKv.Protocol.Wire.Failure.Types.Kind;
-
 namespace AkkaKv.Protocol.Tests;
 
 public sealed class FailureCauseTests

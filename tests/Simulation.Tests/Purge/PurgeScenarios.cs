@@ -9,7 +9,7 @@ public sealed partial class PurgeScenarios
 {
     private const string Key = "a";
 
-    private PurgeWorld _world = new(20261128);
+    private readonly PurgeWorld _world = new(20261128);
 
     public PurgeScenarios() => _world.SkipFirstSurvey();
 

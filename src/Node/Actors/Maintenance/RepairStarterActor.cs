@@ -1,7 +1,6 @@
 using System.Globalization;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
-using AkkaKv.Protocol;
 
 namespace AkkaKv.Node;
 

@@ -40,7 +40,7 @@ internal sealed class MultiRequestActor : ReceiveActor
     private readonly Sweeper<Retry> _sweeper = new(TimeSpan.FromMilliseconds(20));
     private ulong _last;
 
-    public MultiRequestActor(IActorRef router, NodeContext node, PeerTable peers, Traffic traffic)
+    public MultiRequestActor(IActorRef router, NodeContext node, Traffic traffic)
     {
         (_router, _node, _traffic) = (router, node, traffic);
         _waiting = new WaitQueue<Key>(_ => HasRoom, Send, Expire);
@@ -86,8 +86,8 @@ internal sealed class MultiRequestActor : ReceiveActor
 
     private bool HasRoom => _keys.Count < _traffic.Monitor.Fairness.MultiKeyLimit;
 
-    public static Props Props(IActorRef router, NodeContext node, PeerTable peers, Traffic traffic) =>
-        Akka.Actor.Props.Create(() => new MultiRequestActor(router, node, peers, traffic));
+    public static Props Props(IActorRef router, NodeContext node, Traffic traffic) =>
+        Akka.Actor.Props.Create(() => new MultiRequestActor(router, node, traffic));
 
     private void Accept(MultiRequest request, PendingRequest pending, TimeSpan? remaining)
     {

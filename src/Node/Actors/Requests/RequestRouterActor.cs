@@ -56,7 +56,7 @@ internal sealed class RequestRouterActor : ReceiveActor, IRequestRouterPort<Requ
         _mark = traffic.NewMark(path.Senders.Register(Self));
         _pipeline = path.Pipelines[loop];
         _router = _pipeline.CreateRouter(this, () => Math.Max(_sentCount, traffic.Load.Total) >= SilenceDetector<ReplicaId>.WarmUpRequests);
-        _multi = loop == 0 ? Context.ActorOf(MultiRequestActor.Props(Self, node, peers, traffic), "multi") : null;
+        _multi = loop == 0 ? Context.ActorOf(MultiRequestActor.Props(Self, node, traffic), "multi") : null;
         var options = new AkkaKvOptions { Timeout = node.Settings.RequestTimeout, TimeProvider = node.Time };
         _actors = new ActorClients(Self, options, path, traffic.Messages);
         var ordered = loop == 0 ? Context.ActorOf(ClientActor.Props(options, _actors.ClientOf, Self), "actors") : ActorRefs.Nobody;

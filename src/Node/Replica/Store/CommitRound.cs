@@ -247,7 +247,7 @@ internal sealed class CommitRound(bool keepsLeaves = false, bool keepsKeys = fal
         else _buffer.ResetWrittenCount();
     }
 
-    private ReusedRange[] ReusedRangesOf(RoundRow row, ReadOnlyMemory<byte> encoded, bool hasSiblings)
+    private static ReusedRange[] ReusedRangesOf(RoundRow row, ReadOnlyMemory<byte> encoded, bool hasSiblings)
     {
         if (row.Span.Length < CommonRanges.MinimumBytes) return [];
         if (CommonRanges.AreLikely(encoded.Span)) return CommonRanges.Find(row.Span, encoded.Span);

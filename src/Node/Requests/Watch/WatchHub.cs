@@ -65,7 +65,7 @@ internal sealed class WatchHub : IFeedListener, IResolverListener
     {
         var filter = new KeyFilter(request.Key.ToArray(), request.IsPrefix);
         ResumeToken? token = null;
-        var failure = Validate(filter, request.Part) ?? CheckCluster() ?? ParseToken(request, filter, out token);
+        var failure = Validate(filter, request.Part) ?? (RequestFailure?)CheckCluster() ?? ParseToken(request, filter, out token);
         if (Count >= _environment.Settings.MaxWatches) failure ??= new TooManyWatches(_environment.Settings.MaxWatches);
         if (failure is not null)
         {
@@ -199,7 +199,7 @@ internal sealed class WatchHub : IFeedListener, IResolverListener
         : !part.IsValid ? new BadRequest($"A watch can be divided into at most {KeyPart.MaximumCount} parts.")
         : null;
 
-    private RequestFailure? CheckCluster()
+    private NotReady? CheckCluster()
     {
         if (_environment.CheckReadiness() is { } notReady) return notReady;
         return _ring?.MemberOf(_environment.Self) is null ? new NotReady("it is not a member of the ring") : null;

@@ -35,7 +35,7 @@ public sealed class OtlpTests
         await using var collector = await OtlpReceiver.StartAsync();
         await using var cluster = await TestCluster.StartAsync(
             4, RedisCluster.Hocon + RedisCluster.LongTimeouts + $"akkakv {{ cluster.expect = 4, metrics.otlp-endpoint = \"{collector.Url}\" }}");
-        await using IAkkaKvClient lanes = AkkaKvClient.Connect([$"127.0.0.1:{cluster[0].Port}"], new AkkaKvClientOptions { Timeout = Eventually.Limit });
+        await using var lanes = AkkaKvClient.Connect([$"127.0.0.1:{cluster[0].Port}"], new AkkaKvClientOptions { Timeout = Eventually.Limit });
         await using var batches = AkkaKvCluster.Connect(
             new AkkaKvOptions { Endpoints = [cluster.Http.Address.Authority], Timeout = Eventually.Limit, DisableDirectConnections = true });
         var roots = new List<ActivityContext>();

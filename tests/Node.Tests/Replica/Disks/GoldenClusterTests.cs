@@ -16,7 +16,7 @@ namespace AkkaKv.Node.Tests;
 /// were then stopped, with the moves pending.
 /// </remarks>
 [Trait("Category", "Slow")]
-public sealed class GoldenClusterTests : IAsyncLifetime
+public sealed class GoldenClusterTests : IAsyncLifetime, IDisposable
 {
     private const string FirstRelease = "72dfee1";
     private const string Version040 = "5b5f64d9";
@@ -39,11 +39,9 @@ public sealed class GoldenClusterTests : IAsyncLifetime
 
     public Task InitializeAsync() => Task.CompletedTask;
 
-    public async Task DisposeAsync()
-    {
-        await Task.WhenAll(_nodes.Select(node => node.StopAsync()));
-        _directory.Dispose();
-    }
+    public Task DisposeAsync() => Task.WhenAll(_nodes.Select(node => node.StopAsync()));
+
+    public void Dispose() => _directory.Dispose();
 
     [Theory]
     [InlineData(FirstRelease)]
