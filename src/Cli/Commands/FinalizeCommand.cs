@@ -16,7 +16,7 @@ internal static class FinalizeCommand
             "finalize", "Finalize an upgrade. This enables the features that the previous release cannot read, and rules out a rollback.");
         var without = new Option<string[]>("--without")
         {
-            Description = "Finalize a held cluster without a member that is lost for good; repeatable",
+            Description = "Finalize a held cluster without a member that is permanently lost; repeatable",
             HelpName = "NAME",
         };
         command.Add(without);
